@@ -8,7 +8,7 @@ use std::time::Duration;
 use reknit_actor_sim::parts::arguments::{arguments, seed, seeds};
 
 use crate::outcome::WorldKind;
-use crate::report::why::Question;
+use crate::report::why::WhyQuestion;
 use crate::scenario::Scenario;
 use crate::scenario::figures::duration;
 use crate::suggest::{closest, instead};
@@ -38,7 +38,7 @@ pub enum SimCommand {
     /// Like [`SimCommand::Run`], but a single run prints all its events.
     Verbose(Run),
     /// Play one run, and answer a question about it.
-    Why(Run, Question),
+    Why(Run, WhyQuestion),
 }
 
 /// Options of a run or a sweep.
@@ -124,7 +124,7 @@ pub fn parse<I: IntoIterator<Item = String>>(words: I) -> Result<SimCommand, Str
 }
 
 /// Takes `why NODE KEY [ELEMENT]` and `at=TIME` out of the words.
-fn take_question(words: &mut Vec<String>) -> Result<Option<Question>, String> {
+fn take_question(words: &mut Vec<String>) -> Result<Option<WhyQuestion>, String> {
     let Some(start) = words.iter().position(|word| word == "why") else {
         let has_moment = words.iter().any(|word| word.starts_with("at="));
         return if has_moment {
@@ -157,7 +157,7 @@ fn take_question(words: &mut Vec<String>) -> Result<Option<Question>, String> {
     }
     let at =
         moments.first().and_then(|word| word.split_once('=')).map(|(_, time)| duration(time)).transpose()?;
-    Ok(Some(Question {
+    Ok(Some(WhyQuestion {
         node: operands[0].clone(),
         key,
         element: operands.get(2).map(|name| name.clone().into_bytes()),

@@ -20,7 +20,7 @@ use reknit_sim::partitions;
 use reknit_sim::plan::{self, Runs, catalogue};
 use reknit_sim::report::brief::Brief;
 use reknit_sim::report::recording::Recorder;
-use reknit_sim::report::why::{Inquiry, Question};
+use reknit_sim::report::why::{Inquiry, WhyQuestion};
 use reknit_sim::report::{self, EventPrinter};
 use reknit_sim::run::{self, RunOptions, RunVerdict, WorldKind};
 use reknit_sim::scenario::schema::schema;
@@ -150,7 +150,7 @@ fn scenario_of(runs: &Runs, seed: u64, options: &Run) -> Scenario {
 }
 
 /// Asks the run that the same words show without the question.
-fn answer(options: &Run, question: &Question) -> Result<ExitCode> {
+fn answer(options: &Run, question: &WhyQuestion) -> Result<ExitCode> {
     if let Some(id) = options.mutant.filter(|id| mutants::chosen() != Some(id)) {
         return run_with_mutant(id, options);
     }

@@ -12,7 +12,7 @@ use uuid::Uuid;
 use super::media::json;
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
-use crate::explain::{Account, AccountLine, Cast, KeyFacts, RowFacts, explain};
+use crate::explain::{AccountLine, FactsOfKey, KnownCast, RowFacts, ValueAccount, explain};
 use crate::model::{Decision, Key, MemberView, PartitionId, Reply, Request, Strategy, Version};
 use crate::store::{KeyRow, OpenPoll, VersionRole};
 use crate::{old_names, text};
@@ -86,7 +86,7 @@ struct StoredVersion {
 }
 
 impl StoredVersion {
-    fn of(version: &Version, cast: &Cast) -> StoredVersion {
+    fn of(version: &Version, cast: &KnownCast) -> StoredVersion {
         StoredVersion {
             uuid: version.uuid(),
             timestamp: version.stamp.millis,
@@ -104,7 +104,7 @@ impl StoredVersion {
 }
 
 impl ExplainedDecision {
-    fn of(decision: &Decision, cast: &Cast) -> ExplainedDecision {
+    fn of(decision: &Decision, cast: &KnownCast) -> ExplainedDecision {
         let Decision { winner, loser, rule } = decision;
         ExplainedDecision {
             rule: rule.to_string(),
@@ -126,7 +126,7 @@ impl ApiState {
             decisions.insert(0, Decision { winner: leader, loser: ballot, rule: OPEN_POLL.into() });
         }
         let (state, row) = (Arc::clone(self), self.store.row(key).await?);
-        let mut cast = Cast::new(|millis| text::time(millis).unwrap_or_default());
+        let mut cast = KnownCast::new(|millis| text::time(millis).unwrap_or_default());
         for MemberView { member, .. } in self.members().await? {
             cast.add_member(member.id.as_str(), member.joined, member.origin);
         }
@@ -134,13 +134,13 @@ impl ApiState {
         self.store.heavy(move |_| Ok(state.explained(&row, &decisions, &cast))).await?
     }
 
-    fn explained(&self, row: &KeyRow, decisions: &[Decision], cast: &Cast) -> Result<Response, Problem> {
+    fn explained(&self, row: &KeyRow, decisions: &[Decision], cast: &KnownCast) -> Result<Response, Problem> {
         let KeyRow { key, policy, .. } = row;
         let rows = [(key.clone(), RowFacts::of_node(row.versions().to_vec(), decisions))].into();
         let mut account =
-            explain(&KeyFacts { key: key.clone(), policy: *policy, millis: row.millis, rows }, None, cast);
+            explain(&FactsOfKey { key: key.clone(), policy: *policy, millis: row.millis, rows }, None, cast);
         if row.is_corrupt() {
-            account = Account { shown: "unknown".to_owned(), ..Account::default() };
+            account = ValueAccount { shown: "unknown".to_owned(), ..ValueAccount::default() };
             account.say("corrupt", "its record fails its checksum".to_owned());
         }
         let reason = |AccountLine { label, text }| ExplainedReason { label, text };
@@ -161,7 +161,7 @@ impl ApiState {
     }
 }
 
-fn explain_versions(row: &KeyRow, cast: &Cast) -> Vec<ExplainedVersion> {
+fn explain_versions(row: &KeyRow, cast: &KnownCast) -> Vec<ExplainedVersion> {
     let explain = |(version, VersionRole { fate, replaces }): (&Version, VersionRole)| ExplainedVersion {
         version: StoredVersion::of(version, cast),
         fate,

@@ -10,7 +10,7 @@ pub(super) const ITEMS_MAX: usize = 4;
 
 /// What a read returns, and why.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]
-pub struct Account {
+pub struct ValueAccount {
     /// The result of a read, such as `blue`, `absent` or `red and blue`.
     pub shown: String,
     /// The reasons.
@@ -33,7 +33,7 @@ pub struct AccountLine {
     pub text: String,
 }
 
-impl Account {
+impl ValueAccount {
     /// Adds a line, unless it is there already.
     pub fn say(&mut self, label: &'static str, text: String) {
         let line = AccountLine { label, text };

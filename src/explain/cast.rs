@@ -14,7 +14,7 @@ pub(super) const UNKNOWN_AUTHOR: &str = "an unknown node";
 
 /// The nodes of a story, and the way in which it tells times.
 #[derive(Clone, Debug)]
-pub struct Cast {
+pub struct KnownCast {
     /// All known nodes.
     pub names: BTreeSet<String>,
     /// The node of each known process.
@@ -40,11 +40,11 @@ pub struct TrueWrite {
     pub clock_error: i64,
 }
 
-impl Cast {
+impl KnownCast {
     /// A cast without nodes.
-    pub fn new(time: fn(u64) -> String) -> Cast {
+    pub fn new(time: fn(u64) -> String) -> KnownCast {
         let (names, origins, joined, writes, clock_errors) = Default::default();
-        Cast { names, origins, joined, writes, clock_errors, knows_past_values: false, time }
+        KnownCast { names, origins, joined, writes, clock_errors, knows_past_values: false, time }
     }
 
     /// Adds a member with the time at which it joined, and the origin of its present process.
@@ -83,7 +83,7 @@ impl Cast {
         format!("{} at {}", self.author(version), (self.time)(millis))
     }
 
-    /// Like [`Cast::whence`], for a version of an element. A removal has the timestamp of the write that it removes.
+    /// Like [`KnownCast::whence`], for a version of an element. A removal has the timestamp of the write that it removes.
     pub(super) fn whence_of_element(&self, version: &Version) -> String {
         let has_no_time = version.tombstone && !self.writes.contains_key(&write_id(version));
         if has_no_time { self.author(version) } else { self.whence(version) }

@@ -1,16 +1,17 @@
 //! The account of a key, which may hold a collection, or of one of its elements.
 
-use super::account::{Account, ITEMS_MAX};
-use super::cast::{Cast, value_text};
-use super::facts::{KeyFacts, RowFacts};
+use super::account::{ITEMS_MAX, ValueAccount};
+use super::cast::{KnownCast, value_text};
+use super::facts::{FactsOfKey, RowFacts};
 use super::rows::{ABSENT, of_row, say_deadline};
 use crate::collections::{Element, Lives, stored_name};
 use crate::model::collection::{CollectionKind, STREAM_MARK};
-use crate::model::{Key, Policy, WallTime};
+use crate::model::{Key, WallTime};
 use crate::protocol::conflict::order;
+use crate::protocol::conflict::view::OF_ELEMENTS;
 
 /// Why a read of a key has its result. With `element`, it is a read of the field or member of that name, or of the item with that value.
-pub fn explain(facts: &KeyFacts, element: Option<&[u8]>, cast: &Cast) -> Account {
+pub fn explain(facts: &FactsOfKey, element: Option<&[u8]>, cast: &KnownCast) -> ValueAccount {
     let none = RowFacts::default();
     let own = of_row(facts.policy, facts.rows.get(&facts.key).unwrap_or(&none), facts.millis, cast);
     let collection = StoredCollection::of(facts);
@@ -32,7 +33,7 @@ pub(super) fn is_element(key: &Key, row: &RowFacts, name: &[u8]) -> bool {
     }
 }
 
-pub(super) fn row_of_element<'a>(facts: &'a KeyFacts, name: &[u8]) -> Option<&'a RowFacts> {
+pub(super) fn row_of_element<'a>(facts: &'a FactsOfKey, name: &[u8]) -> Option<&'a RowFacts> {
     StoredCollection::of(facts).find(name).map(|(.., row)| row)
 }
 
@@ -48,14 +49,14 @@ pub(super) fn element_name(key: &Key) -> Option<String> {
 }
 
 struct StoredCollection<'a> {
-    facts: &'a KeyFacts,
+    facts: &'a FactsOfKey,
     /// Elements from before this time have expired.
     floor: u64,
     deadline: Option<WallTime>,
 }
 
 impl<'a> StoredCollection<'a> {
-    fn of(facts: &'a KeyFacts) -> StoredCollection<'a> {
+    fn of(facts: &'a FactsOfKey) -> StoredCollection<'a> {
         let mut lives = Lives::default();
         facts.rows.iter().for_each(|(key, row)| lives.add(key, &row.held));
         let (floor, deadline) = lives.bounds(facts.millis);
@@ -85,13 +86,13 @@ impl<'a> StoredCollection<'a> {
         self.elements().filter(|(_, key, row)| self.is_live(key, row)).map(|(kind, ..)| kind).min()
     }
 
-    fn explain_all(&self, cast: &Cast) -> Account {
+    fn explain_all(&self, cast: &KnownCast) -> ValueAccount {
         let kind = self.kind();
         let is_shown =
             |(of, key, row): &(CollectionKind, &Key, &RowFacts)| Some(*of) == kind && self.is_live(key, row);
         let count = self.elements().filter(is_shown).count();
         let shown = kind.map_or(ABSENT.to_owned(), |kind| format!("a {} of {count}", kind.name()));
-        let mut account = Account { shown, ..Account::default() };
+        let mut account = ValueAccount { shown, ..ValueAccount::default() };
         let mut changes =
             Vec::from_iter(self.elements().filter_map(|it| Some((order::greatest(&it.2.held)?, it))));
         changes.sort_by(|one, other| order::compare(other.0, one.0));
@@ -136,14 +137,14 @@ impl<'a> StoredCollection<'a> {
     }
 
     /// `own` is the account of a string under the same key.
-    fn explain_element(&self, name: &[u8], own: &Account, cast: &Cast) -> Account {
+    fn explain_element(&self, name: &[u8], own: &ValueAccount, cast: &KnownCast) -> ValueAccount {
         let Some((kind, key, row)) = self.find(name) else {
-            return of_row(Policy::Lww, &RowFacts::default(), 0, cast);
+            return of_row(OF_ELEMENTS, &RowFacts::default(), 0, cast);
         };
         // The deadline of an element is that of its collection.
-        let mut account = of_row(Policy::Lww, &with_names(kind, key, row), 0, cast);
+        let mut account = of_row(OF_ELEMENTS, &with_names(kind, key, row), 0, cast);
         if let Some(removal) = order::greatest(&row.held).filter(|version| version.tombstone) {
-            let mut removed = Account { lines: Vec::new(), decisions: Vec::new(), ..account };
+            let mut removed = ValueAccount { lines: Vec::new(), decisions: Vec::new(), ..account };
             removed.say("removed", format!("by {}", cast.whence_of_element(removal)));
             let time = (cast.time)(removal.stamp.millis);
             removed.say(

@@ -6,7 +6,7 @@ use crate::model::{Decision, Key, Policy, Version};
 
 /// A key at one node and one moment.
 #[derive(Clone, Debug)]
-pub struct KeyFacts {
+pub struct FactsOfKey {
     /// The key.
     pub key: Key,
     /// Its policy.

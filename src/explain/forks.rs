@@ -1,7 +1,7 @@
 //! The account of a history: the edits in its view, its forks, and its strategy.
 
-use super::account::{Account, ITEMS_MAX, listed};
-use super::cast::{Cast, UNKNOWN_AUTHOR, value_text};
+use super::account::{ITEMS_MAX, ValueAccount, listed};
+use super::cast::{KnownCast, UNKNOWN_AUTHOR, value_text};
 use super::facts::RowFacts;
 use crate::model::{EditKind, Strategy, Version};
 use crate::protocol::conflict::history::{self, BranchOrder, Dag, Fate, View};
@@ -37,12 +37,17 @@ impl<'a> ViewedHistory<'a> {
         self.dag.checkpoints().next().is_some_and(|last| last != at && self.dag.is_above(last, at))
     }
 
-    fn name(&self, at: usize, cast: &Cast) -> String {
+    fn name(&self, at: usize, cast: &KnownCast) -> String {
         cast.name(self.version(at), false)
     }
 }
 
-pub(super) fn explain_history(account: &mut Account, strategy: Strategy, row: &RowFacts, cast: &Cast) {
+pub(super) fn explain_history(
+    account: &mut ValueAccount,
+    strategy: Strategy,
+    row: &RowFacts,
+    cast: &KnownCast,
+) {
     let history = ViewedHistory::of(&row.held, strategy);
     let ViewedHistory { dag, view, .. } = &history;
     let sources = if view.conflict { view.heads.clone() } else { history.effective() };
@@ -78,7 +83,12 @@ pub(super) fn explain_history(account: &mut Account, strategy: Strategy, row: &R
 }
 
 /// Says why the first branch is the network's, and not the next one.
-fn explain_fork(account: &mut Account, history: &ViewedHistory<'_>, branches: &[usize], cast: &Cast) {
+fn explain_fork(
+    account: &mut ValueAccount,
+    history: &ViewedHistory<'_>,
+    branches: &[usize],
+    cast: &KnownCast,
+) {
     let (first, next) = (branches[0], branches[1]);
     let [ours, theirs] = [first, next].map(|at| cast.author(history.version(at)));
     let members = |hashes: &[u64]| {
@@ -121,7 +131,12 @@ fn explain_fork(account: &mut Account, history: &ViewedHistory<'_>, branches: &[
     account.rule(rule, "fork", text);
 }
 
-fn explain_strategy(account: &mut Account, history: &ViewedHistory<'_>, strategy: Strategy, cast: &Cast) {
+fn explain_strategy(
+    account: &mut ValueAccount,
+    history: &ViewedHistory<'_>,
+    strategy: Strategy,
+    cast: &KnownCast,
+) {
     let ViewedHistory { dag, view, .. } = history;
     let effect = match strategy {
         Strategy::PreferNetwork => "shows the network's branch",

@@ -1,11 +1,12 @@
 //! The writes that a stale node lacks.
 
-use super::account::{Account, ITEMS_MAX, listed};
-use super::cast::{Cast, write_id};
+use super::account::{ITEMS_MAX, ValueAccount, listed};
+use super::cast::{KnownCast, write_id};
 use super::elements::{element_name, is_element};
-use super::facts::{KeyFacts, RowFacts};
+use super::facts::{FactsOfKey, RowFacts};
 use super::rows::joined;
 use crate::model::{Key, Policy, Version};
+use crate::protocol::conflict::view::{OF_ELEMENTS, RowShape, shape};
 use crate::protocol::conflict::{cell, history, order, siblings};
 
 /// A version that would change a row, and that other nodes have.
@@ -21,18 +22,18 @@ pub struct Lack {
 
 /// Adds to an account what its node lacks of the facts of `others`, and returns that; the latest first.
 pub fn lacks(
-    account: &mut Account,
-    own: &KeyFacts,
+    account: &mut ValueAccount,
+    own: &FactsOfKey,
     element: Option<&[u8]>,
-    others: &[(&str, &KeyFacts)],
-    cast: &Cast,
+    others: &[(&str, &FactsOfKey)],
+    cast: &KnownCast,
 ) -> Vec<Lack> {
     let (mut lacks, none) = (Vec::<Lack>::new(), RowFacts::default());
     for (name, facts) in others {
         let is_asked =
             |key: &Key, row| element.is_none_or(|name| key.element().is_none() || is_element(key, row, name));
         for (key, theirs) in facts.rows.iter().filter(|(key, row)| is_asked(key, row)) {
-            let policy = if *key == own.key { own.policy } else { Policy::Lww };
+            let policy = if *key == own.key { own.policy } else { OF_ELEMENTS };
             let row = own.rows.get(key).unwrap_or(&none);
             for version in theirs.held.iter().filter(|version| would_change(policy, row, version, own.millis))
             {
@@ -58,7 +59,7 @@ pub fn lacks(
 }
 
 impl Lack {
-    fn text(&self, own: &KeyFacts, cast: &Cast) -> String {
+    fn text(&self, own: &FactsOfKey, cast: &KnownCast) -> String {
         let Lack { key, version, .. } = self;
         let name = match cell::of(version) {
             Some(cell) if cell.is_counted && !version.tombstone => {
@@ -89,11 +90,11 @@ fn would_change(policy: Policy, row: &RowFacts, new: &Version, millis: u64) -> b
     {
         return false;
     }
-    match policy {
+    match shape(policy) {
         _ if is_absent => new.is_live_at(millis) && !new.deletes_history(),
-        Policy::Siblings => !row.held.iter().any(|held| siblings::replaces(held).contains(new.dot)),
-        Policy::History(_) => !history::knows(&row.held, new.dot),
-        Policy::Lww | Policy::Counter => {
+        RowShape::Siblings => !row.held.iter().any(|held| siblings::replaces(held).contains(new.dot)),
+        RowShape::History(_) => !history::knows(&row.held, new.dot),
+        RowShape::Register => {
             let both = [&row.held[..], std::slice::from_ref(new)].concat();
             let has_cells = policy == Policy::Counter || cell::applies(policy, &both);
             let effect = |held: &[Version]| {

@@ -1,6 +1,6 @@
 //! Says why a node shows a value, in the names of nodes and in values.
 //!
-//! The simulator, `reknit explain` and the page of a node all gather [`KeyFacts`] in their own way, and get their words here.
+//! The simulator, `reknit explain` and the page of a node all gather [`FactsOfKey`] in their own way, and get their words here.
 //! [`replay`] turns such facts into a scenario.
 
 mod account;
@@ -13,10 +13,10 @@ pub mod replay;
 mod rows;
 mod writes;
 
-pub use account::{Account, AccountLine};
-pub use cast::{Cast, TrueWrite, span_text, value_text, write_id};
+pub use account::{AccountLine, ValueAccount};
+pub use cast::{KnownCast, TrueWrite, span_text, value_text, write_id};
 pub use elements::explain;
-pub use facts::{KeyFacts, RowFacts};
+pub use facts::{FactsOfKey, RowFacts};
 pub use lacks::{Lack, lacks};
 
 #[cfg(test)]

@@ -2,32 +2,33 @@
 
 use std::collections::BTreeMap;
 
-use super::account::{Account, ITEMS_MAX, listed};
-use super::cast::{Cast, value_text};
+use super::account::{ITEMS_MAX, ValueAccount, listed};
+use super::cast::{KnownCast, value_text};
 use super::facts::RowFacts;
 use super::forks;
 use super::writes::{losers, reason, whole_write};
 use crate::model::{Amount, Causality, Origin, Policy, Version, WallTime};
+use crate::protocol::conflict::view::{RowShape, shape};
 use crate::protocol::conflict::{cell, counter, history, order, siblings, view};
 
 pub(super) const ABSENT: &str = "absent";
 
 /// Why a read of a row at the time `millis` has its result.
-pub(super) fn of_row(policy: Policy, row: &RowFacts, millis: u64, cast: &Cast) -> Account {
-    let mut account = Account { shown: ABSENT.to_owned(), ..Account::default() };
-    match policy {
+pub(super) fn of_row(policy: Policy, row: &RowFacts, millis: u64, cast: &KnownCast) -> ValueAccount {
+    let mut account = ValueAccount { shown: ABSENT.to_owned(), ..ValueAccount::default() };
+    match shape(policy) {
         _ if history::transactions(&row.held).next().is_none() => {
             explain_gone(&mut account, policy, row, millis, cast)
         }
-        Policy::Lww | Policy::Counter => explain_last_write(&mut account, policy, row, millis, cast),
-        Policy::Siblings => explain_siblings(&mut account, row, millis, cast),
-        Policy::History(strategy) => forks::explain_history(&mut account, strategy, row, cast),
+        RowShape::Register => explain_last_write(&mut account, policy, row, millis, cast),
+        RowShape::Siblings => explain_siblings(&mut account, row, millis, cast),
+        RowShape::History(strategy) => forks::explain_history(&mut account, strategy, row, cast),
     }
     account
 }
 
 /// A row without versions was never written, or its last version was removed.
-fn explain_gone(account: &mut Account, policy: Policy, row: &RowFacts, millis: u64, cast: &Cast) {
+fn explain_gone(account: &mut ValueAccount, policy: Policy, row: &RowFacts, millis: u64, cast: &KnownCast) {
     let Some(last) = history::transactions(&row.met).max_by(|one, other| order::compare(one, other)) else {
         let text = if cast.knows_past_values {
             "no write of it has reached this node"
@@ -55,7 +56,13 @@ pub(super) fn joined(policy: Policy, held: &[Version], millis: u64) -> Option<Ve
     }
 }
 
-fn explain_last_write(account: &mut Account, policy: Policy, row: &RowFacts, millis: u64, cast: &Cast) {
+fn explain_last_write(
+    account: &mut ValueAccount,
+    policy: Policy,
+    row: &RowFacts,
+    millis: u64,
+    cast: &KnownCast,
+) {
     let Some(all) = joined(policy, &row.held, millis) else { return };
     let shown = view::shown(policy, &row.held, millis);
     account.shown = shown.as_ref().map_or(ABSENT.to_owned(), |version| value_text(&version.value));
@@ -76,17 +83,17 @@ fn explain_last_write(account: &mut Account, policy: Policy, row: &RowFacts, mil
     explain_deadline(account, row, &all, millis, cast);
 }
 
-fn say_written(account: &mut Account, write: &Version, is_past: bool, cast: &Cast) {
+fn say_written(account: &mut ValueAccount, write: &Version, is_past: bool, cast: &KnownCast) {
     account.say("written", format!("{}, by {}", cast.content(write, is_past), cast.whence(write)));
 }
 
 fn explain_losers(
-    account: &mut Account,
+    account: &mut ValueAccount,
     policy: Policy,
     row: &RowFacts,
     winner: &Version,
     is_past: bool,
-    cast: &Cast,
+    cast: &KnownCast,
 ) {
     let losers = losers(policy, row, winner);
     for loser in losers.iter().take(ITEMS_MAX) {
@@ -117,7 +124,13 @@ pub(super) fn increments(policy: Policy, version: &Version) -> Vec<(Option<Origi
     shares.chain(cell.folded.map(|folded| (None, folded.sum))).collect()
 }
 
-fn explain_increments(account: &mut Account, policy: Policy, row: &RowFacts, all: &Version, cast: &Cast) {
+fn explain_increments(
+    account: &mut ValueAccount,
+    policy: Policy,
+    row: &RowFacts,
+    all: &Version,
+    cast: &KnownCast,
+) {
     let mut sums: BTreeMap<&str, Amount> = BTreeMap::new();
     for (origin, amount) in increments(policy, all) {
         let author =
@@ -139,7 +152,13 @@ fn explain_increments(account: &mut Account, policy: Policy, row: &RowFacts, all
     }
 }
 
-fn explain_deadline(account: &mut Account, row: &RowFacts, all: &Version, millis: u64, cast: &Cast) {
+fn explain_deadline(
+    account: &mut ValueAccount,
+    row: &RowFacts,
+    all: &Version,
+    millis: u64,
+    cast: &KnownCast,
+) {
     let cell = cell::of(all);
     let changers = cell.iter().flat_map(|cell| &cell.shares).filter(|share| share.touched > 0);
     let mut changers =
@@ -165,7 +184,7 @@ fn explain_deadline(account: &mut Account, row: &RowFacts, all: &Version, millis
     }
 }
 
-pub(super) fn say_deadline(account: &mut Account, deadline: WallTime, millis: u64, cast: &Cast) {
+pub(super) fn say_deadline(account: &mut ValueAccount, deadline: WallTime, millis: u64, cast: &KnownCast) {
     let time = (cast.time)(deadline.0);
     if millis < deadline.0 {
         account.say("deadline", format!("it expires at {time}"));
@@ -174,7 +193,7 @@ pub(super) fn say_deadline(account: &mut Account, deadline: WallTime, millis: u6
     }
 }
 
-fn explain_siblings(account: &mut Account, row: &RowFacts, millis: u64, cast: &Cast) {
+fn explain_siblings(account: &mut ValueAccount, row: &RowFacts, millis: u64, cast: &KnownCast) {
     let mut live = Vec::from_iter(view::live(&row.held, millis));
     live.sort_by(order::compare);
     if !live.is_empty() {

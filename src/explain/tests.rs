@@ -20,13 +20,13 @@ fn version(value: &'static str, millis: u64, node: u64) -> Version {
 
 /// The lines of a running node, whose members `north` and `south` have restarted since their writes.
 fn lines_of(held: Version, beaten: Version, millis: u64) -> Vec<String> {
-    let mut cast = Cast::new(span_text);
+    let mut cast = KnownCast::new(span_text);
     cast.add_member("north", WallTime(1), Some(Origin(11)));
     cast.add_member("south", WallTime(2), None);
     let decision = Decision { winner: held.clone(), loser: beaten, rule: "stamp".into() };
     let key = Key::from_path("k").unwrap();
     let rows = [(key.clone(), RowFacts::of_node(vec![held], &[decision]))].into();
-    let account = explain(&KeyFacts { key, policy: Policy::Lww, millis, rows }, None, &cast);
+    let account = explain(&FactsOfKey { key, policy: Policy::Lww, millis, rows }, None, &cast);
     [account.shown]
         .into_iter()
         .chain(account.lines.iter().map(|line| format!("{} {}", line.label, line.text)))

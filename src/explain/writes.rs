@@ -1,6 +1,6 @@
 //! The clients' writes within versions, and the reason for which one beats another under `lww`.
 
-use super::cast::{Cast, span_text, write_id};
+use super::cast::{KnownCast, span_text, write_id};
 use super::facts::RowFacts;
 use crate::model::{Causality, Policy, Version};
 use crate::protocol::conflict::{cell, order};
@@ -61,7 +61,7 @@ pub(super) fn reason(
     row: &RowFacts,
     winner: &Version,
     loser: &Version,
-    cast: &Cast,
+    cast: &KnownCast,
 ) -> (&'static str, String) {
     let elder = || format!("{} joined the cluster before {}", cast.author(winner), cast.author(loser));
     let (votes, their_votes) = votes_of(row, winner, loser);

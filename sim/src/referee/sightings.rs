@@ -8,7 +8,7 @@ use reknit::protocol::Message;
 
 /// Something that a durable turn has done.
 #[derive(Debug)]
-pub(crate) enum Sighting {
+pub(crate) enum TurnSighting {
     Arrived { from: NodeId, kind: &'static str, entry: Box<Entry> },
     Stored(Key, Vec<Version>),
     Counted(Key, Box<Decision>),
@@ -20,8 +20,8 @@ pub(crate) struct Sightings(Arc<Mutex<TurnSightings>>);
 
 #[derive(Debug, Default)]
 struct TurnSightings {
-    open: Vec<Sighting>,
-    durable: Vec<Sighting>,
+    open: Vec<TurnSighting>,
+    durable: Vec<TurnSighting>,
 }
 
 impl Sightings {
@@ -40,7 +40,7 @@ impl Sightings {
                 Message::Sync(sync) => ("sync session", &sync.entries),
                 _ => continue,
             };
-            let arrived = |entry: &Entry| Sighting::Arrived {
+            let arrived = |entry: &Entry| TurnSighting::Arrived {
                 from: from.clone(),
                 kind,
                 entry: Box::new(entry.clone()),
@@ -58,14 +58,14 @@ impl Sightings {
             for inner in unpacked(message) {
                 if let Message::VoteCount(count) = inner {
                     let (key, poll) = count.decision();
-                    durable.push(Sighting::Counted(key.clone(), Box::new(poll)));
+                    durable.push(TurnSighting::Counted(key.clone(), Box::new(poll)));
                 }
             }
         }
     }
 
     pub fn stored(&self, key: &Key, versions: &[Version]) {
-        self.lock().durable.push(Sighting::Stored(key.clone(), versions.to_vec()));
+        self.lock().durable.push(TurnSighting::Stored(key.clone(), versions.to_vec()));
     }
 
     /// The disk of the new process shows what became of the last turn.
@@ -73,7 +73,7 @@ impl Sightings {
         *self.lock() = TurnSightings::default();
     }
 
-    pub fn take(&self) -> Vec<Sighting> {
+    pub fn take(&self) -> Vec<TurnSighting> {
         std::mem::take(&mut self.lock().durable)
     }
 }

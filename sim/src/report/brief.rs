@@ -9,7 +9,7 @@ use reknit::text::printable;
 
 use super::recording::{Recorder, Recording};
 use super::story::story;
-use super::why::{Inquiry, Question};
+use super::why::{Inquiry, WhyQuestion};
 use super::{EventPrinter, verdict};
 use crate::check::violation::abbreviated;
 use crate::check::{Violation, promises};
@@ -98,7 +98,8 @@ impl Brief {
     fn why(&self, violation: &Violation, recording: &Recording) -> Vec<String> {
         let (Some(node), Some(key)) = (violation.node.clone(), &violation.key) else { return Vec::new() };
         let element = key.element().map(|(_, name)| name.to_vec());
-        let question = Question { node, key: key.owner().unwrap_or_else(|| key.clone()), element, at: None };
+        let question =
+            WhyQuestion { node, key: key.owner().unwrap_or_else(|| key.clone()), element, at: None };
         let answer = Inquiry::of(recording).answer(&question, violation.at).unwrap_or_default();
         answer.lines().take(WHY_LINES_MAX).map(shortened).collect()
     }

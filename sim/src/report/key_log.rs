@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::explain::{Cast, KeyFacts, RowFacts, TrueWrite, write_id};
+use reknit::explain::{FactsOfKey, KnownCast, RowFacts, TrueWrite, write_id};
 use reknit::model::{
     Decision, Dot, Entry, Key, Origin, PartitionId, Placement, Policy, Stamp, Version, WallTime,
 };
@@ -36,7 +36,7 @@ pub(crate) struct KeyLog {
     pub drift_max: Duration,
     /// Whether the nodes are real processes, which are only looked at from time to time.
     is_sampled: bool,
-    pub cast: Cast,
+    pub cast: KnownCast,
     entries: usize,
     /// The time at which the log was full.
     pub ends_at: Option<Duration>,
@@ -48,12 +48,12 @@ pub(crate) struct KeyLog {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct RowLog {
     pub changes: Vec<(Duration, Vec<usize>)>,
-    pub arrivals: Vec<Arrival>,
+    pub arrivals: Vec<VersionArrival>,
 }
 
 /// The first time that a message has brought a version which its receiver did not hold.
 #[derive(Clone, Debug)]
-pub(crate) struct Arrival {
+pub(crate) struct VersionArrival {
     pub at: Duration,
     pub from: usize,
     pub kind: &'static str,
@@ -68,7 +68,7 @@ impl Default for KeyLog {
 
 impl KeyLog {
     pub fn new(names: &[String]) -> KeyLog {
-        let mut cast = Cast::new(|millis| match millis.checked_sub(START_MILLIS) {
+        let mut cast = KnownCast::new(|millis| match millis.checked_sub(START_MILLIS) {
             Some(since) => seconds(since),
             None => format!("-{}", seconds(START_MILLIS - millis)),
         });
@@ -187,7 +187,7 @@ impl KeyLog {
         let held = self.row(key, node).and_then(|row| row.changes.last());
         if !held.is_some_and(|(_, held)| held.contains(&version)) && self.has_room(at) {
             let row = self.rows.entry(key.clone()).or_default().entry(node).or_default();
-            row.arrivals.push(Arrival { at, from, kind, version });
+            row.arrivals.push(VersionArrival { at, from, kind, version });
             self.touched.insert((key.clone(), node));
         }
     }
@@ -266,11 +266,11 @@ impl KeyLog {
     }
 
     /// The same for a whole key. `lead` is that of the node's clock.
-    pub fn facts(&self, key: &Key, policy: Policy, node: usize, at: Duration, lead: i64) -> KeyFacts {
+    pub fn facts(&self, key: &Key, policy: Policy, node: usize, at: Duration, lead: i64) -> FactsOfKey {
         let rows = self.family(key).map(|(row, _)| (row.clone(), self.row_facts(row, node, at))).collect();
         let wall = wall_millis(at, lead);
         let millis = self.pull(node, at, wall).map_or(wall, |version| version.stamp.millis);
-        KeyFacts { key: key.clone(), policy, millis, rows }
+        FactsOfKey { key: key.clone(), policy, millis, rows }
     }
 
     /// The version whose timestamp is the time of a node, because it is ahead of the `wall` clock by less than `max_clock_drift`.

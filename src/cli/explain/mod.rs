@@ -18,7 +18,7 @@ use super::output::OutputFile;
 use super::show::{print, print_json, print_table, text, time_text};
 use crate::client::HttpClient;
 use crate::explain::replay::{self, ReplayOptions};
-use crate::explain::{self, Account, Cast, KeyFacts, value_text};
+use crate::explain::{self, FactsOfKey, KnownCast, ValueAccount, value_text};
 use crate::model::{Key, WallTime};
 use crate::old_names;
 use crate::text::{is_standard_stream, printable};
@@ -44,7 +44,7 @@ struct Hearing<'a> {
     element: Option<&'a [u8]>,
     /// Each member, with its answers or the reason why it has given none.
     members: Vec<(Json, Result<MemberWitness, String>)>,
-    cast: Cast,
+    cast: KnownCast,
 }
 
 /// Reads the versions of a key from every member that the node knows.
@@ -82,7 +82,7 @@ pub fn explain(
 
 impl<'a> Hearing<'a> {
     fn of(members: Vec<(Json, Result<MemberWitness, String>)>, element: Option<&'a [u8]>) -> Hearing<'a> {
-        let mut cast = Cast::new(|millis| time_text(Some(millis)));
+        let mut cast = KnownCast::new(|millis| time_text(Some(millis)));
         let mut leads =
             Vec::from_iter(members.iter().filter_map(|(_, answer)| Some(answer.as_ref().ok()?.clock_lead)));
         // Most members have the true time. Of two, this program's clock chooses.
@@ -112,8 +112,8 @@ impl<'a> Hearing<'a> {
     }
 
     /// A member that holds the same versions as another has met the same rivals, or will never meet them. So all decisions count.
-    fn account(&self, member: &Json, witness: &MemberWitness) -> Account {
-        let is_alike = |other: &KeyFacts| {
+    fn account(&self, member: &Json, witness: &MemberWitness) -> ValueAccount {
+        let is_alike = |other: &FactsOfKey| {
             other.rows.values().map(|row| &row.held).eq(witness.facts.rows.values().map(|row| &row.held))
         };
         let all = Vec::from_iter(self.witnesses().map(|(id, other)| (id, &other.facts)));
@@ -133,7 +133,7 @@ impl<'a> Hearing<'a> {
 
     /// One paragraph for the members with the same account.
     fn accounts_text(&self, key: &Key) -> String {
-        let mut groups: Vec<(Vec<String>, Account)> = Vec::new();
+        let mut groups: Vec<(Vec<String>, ValueAccount)> = Vec::new();
         for (member, witness) in
             self.members.iter().filter_map(|(member, answer)| Some((member, answer.as_ref().ok()?)))
         {
@@ -147,7 +147,7 @@ impl<'a> Hearing<'a> {
             }
         }
         let subject = keys::to_text(key.as_bytes());
-        let paragraph = |(ids, account): &(Vec<String>, Account)| {
+        let paragraph = |(ids, account): &(Vec<String>, ValueAccount)| {
             format!("\n{}\n", account.text(&ids.join(", "), &subject, self.element))
         };
         groups.iter().map(paragraph).collect()
@@ -169,7 +169,7 @@ impl<'a> Hearing<'a> {
                 Ok(witness) => self.version_rows(&id, witness),
             };
             if let Ok(witness) = answer {
-                let Account { shown, lines, rules, .. } = self.account(member, witness);
+                let ValueAccount { shown, lines, rules, .. } = self.account(member, witness);
                 let why = lines.iter().map(|line| json!({ "label": line.label, "text": line.text }));
                 (rows[0]["shown"], rows[0]["why"], rows[0]["rules"]) =
                     (shown.into(), why.collect(), rules.into());

@@ -11,7 +11,7 @@ use crate::api::exported_row;
 use crate::cli::failure::{CliFailure, not_understood};
 use crate::cli::show::text;
 use crate::client::{ClientError, HttpClient};
-use crate::explain::{KeyFacts, RowFacts};
+use crate::explain::{FactsOfKey, RowFacts};
 use crate::model::{Causality, Decision, Dot, Key, Origin, Policy, Stamp, Version, WallTime};
 use crate::store::KeyDescription;
 
@@ -20,7 +20,7 @@ const ROWS_MAX: usize = 200_000;
 
 /// The answers of one member.
 pub(super) struct MemberWitness {
-    pub facts: KeyFacts,
+    pub facts: FactsOfKey,
     /// The versions of the key itself, as the export has them.
     pub exported: Vec<Json>,
     /// Such as `hash of 3`.
@@ -104,7 +104,7 @@ impl MemberWitness {
             _ => None,
         };
         Ok(Ok(MemberWitness {
-            facts: KeyFacts { key: key.clone(), policy, millis, rows },
+            facts: FactsOfKey { key: key.clone(), policy, millis, rows },
             exported,
             collection,
             has_open_poll: answer.decisions.iter().any(|decision| decision.rule == "open poll"),

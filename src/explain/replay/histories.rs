@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::story::{KEY, Story, quoted};
+use super::story::{KEY, ReplayStory, quoted};
 use crate::explain::facts::RowFacts;
 use crate::explain::forks::ViewedHistory;
 use crate::model::{Causality, EditKind, Strategy};
@@ -26,7 +26,7 @@ struct HistoryPlot<'a> {
 }
 
 /// Returns the result of a read, as a scenario writes it.
-pub(super) fn tell(story: &mut Story<'_>, strategy: Strategy, row: &RowFacts) -> String {
+pub(super) fn tell(story: &mut ReplayStory<'_>, strategy: Strategy, row: &RowFacts) -> String {
     let mut plot = HistoryPlot::of(story, strategy, row);
     let edits = plot.edits.clone();
     let is_showable = |at: usize| {
@@ -75,7 +75,7 @@ pub(super) fn tell(story: &mut Story<'_>, strategy: Strategy, row: &RowFacts) ->
 }
 
 impl<'a> HistoryPlot<'a> {
-    fn of(story: &mut Story<'_>, strategy: Strategy, row: &'a RowFacts) -> HistoryPlot<'a> {
+    fn of(story: &mut ReplayStory<'_>, strategy: Strategy, row: &'a RowFacts) -> HistoryPlot<'a> {
         let history = ViewedHistory::of(&row.held, strategy);
         let dag = &history.dag;
         let mut order = Vec::from_iter(dag.shown().iter().copied().filter(|at| !history.is_past(*at)));
@@ -131,7 +131,7 @@ impl<'a> HistoryPlot<'a> {
     }
 
     /// Fetches the ancestors of the edit at this position to its node, and returns the nodes that receive the edit.
-    fn gather(&mut self, story: &mut Story<'_>, position: usize, is_majority: bool) -> BTreeSet<usize> {
+    fn gather(&mut self, story: &mut ReplayStory<'_>, position: usize, is_majority: bool) -> BTreeSet<usize> {
         let (at, author) = self.edits[position];
         let past = self.past_of(at);
         let fitting = Vec::from_iter((0..story.count()).filter(|node| self.known_at(*node).is_subset(&past)));

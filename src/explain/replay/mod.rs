@@ -7,23 +7,25 @@ mod histories;
 mod story;
 mod values;
 
-use super::cast::Cast;
+use super::cast::KnownCast;
 use super::elements::{explain, row_of_element};
-use super::facts::{KeyFacts, RowFacts};
+use super::facts::{FactsOfKey, RowFacts};
 use crate::model::{Key, Policy};
+use crate::protocol::conflict::view::{OF_ELEMENTS, RowShape, shape};
 use crate::protocol::conflict::{cell, history, order, siblings};
-use story::Story;
+pub use story::ReplayOptions;
+use story::ReplayStory;
 
 /// The facts of several members as those of one node that has heard from all of them. `None` without any.
-pub fn merged(all: &[&KeyFacts]) -> Option<KeyFacts> {
-    let mut merged = KeyFacts { rows: Default::default(), ..(*all.first()?).clone() };
+pub fn merged(all: &[&FactsOfKey]) -> Option<FactsOfKey> {
+    let mut merged = FactsOfKey { rows: Default::default(), ..(*all.first()?).clone() };
     for (key, theirs) in all.iter().flat_map(|facts| &facts.rows) {
-        let policy = if *key == merged.key { merged.policy } else { Policy::Lww };
+        let policy = if *key == merged.key { merged.policy } else { OF_ELEMENTS };
         let row = merged.rows.entry(key.clone()).or_default();
         let both = [&row.held[..], &theirs.held].concat();
-        row.held = match policy {
-            Policy::Siblings => siblings::merge(&row.held, &theirs.held),
-            Policy::History(_) => history::merge(&row.held, &theirs.held),
+        row.held = match shape(policy) {
+            RowShape::Siblings => siblings::merge(&row.held, &theirs.held),
+            RowShape::History(_) => history::merge(&row.held, &theirs.held),
             _ if policy == Policy::Counter || cell::applies(policy, &both) => {
                 cell::merge(policy, &row.held, &theirs.held)
             }
@@ -37,22 +39,11 @@ pub fn merged(all: &[&KeyFacts]) -> Option<KeyFacts> {
     Some(merged)
 }
 
-/// The choices of the one who asks for a scenario.
-#[derive(Clone, Debug, Default)]
-pub struct ReplayOptions {
-    /// The element of a collection that the scenario is about.
-    pub element: Option<Vec<u8>>,
-    /// Whether other values take the place of the true ones.
-    pub hides_values: bool,
-    /// What the caller could not find out, each as a sentence.
-    pub unknown: Vec<String>,
-}
-
 /// The text of a scenario for the [`merged`] facts of a key, with the members of `cast`.
 ///
 /// # Errors
 /// The facts have no version, or they are those of a whole collection, or of an element that its collection hides.
-pub fn scenario(facts: &KeyFacts, cast: &Cast, options: &ReplayOptions) -> Result<String, String> {
+pub fn scenario(facts: &FactsOfKey, cast: &KnownCast, options: &ReplayOptions) -> Result<String, String> {
     let account = explain(facts, options.element.as_deref(), cast);
     if options.element.is_some() && account.rules.iter().any(|rule| ["type", "deadline"].contains(rule)) {
         return Err(
@@ -60,20 +51,20 @@ pub fn scenario(facts: &KeyFacts, cast: &Cast, options: &ReplayOptions) -> Resul
                 .to_owned(),
         );
     }
-    let mut story = Story::new(cast, options);
+    let mut story = ReplayStory::new(cast, options);
     let (policy, row) = subject(facts, options.element.as_deref(), &mut story)?;
-    let ending = match policy {
-        Policy::Lww | Policy::Counter => values::tell_last_write(&mut story, policy, row, facts.millis),
-        Policy::Siblings => values::tell_siblings(&mut story, row, facts.millis),
-        Policy::History(strategy) => histories::tell(&mut story, strategy, row),
+    let ending = match shape(policy) {
+        RowShape::Register => values::tell_last_write(&mut story, policy, row, facts.millis),
+        RowShape::Siblings => values::tell_siblings(&mut story, row, facts.millis),
+        RowShape::History(strategy) => histories::tell(&mut story, strategy, row),
     };
     Ok(story.into_text(&facts.key, policy, &ending, &account.rules))
 }
 
 fn subject<'a>(
-    facts: &'a KeyFacts,
+    facts: &'a FactsOfKey,
     element: Option<&[u8]>,
-    story: &mut Story<'_>,
+    story: &mut ReplayStory<'_>,
 ) -> Result<(Policy, &'a RowFacts), String> {
     let has_versions = |row: &&RowFacts| history::transactions(&row.held).next().is_some();
     let is_element = |key: &Key| key.element().is_some();
@@ -81,7 +72,7 @@ fn subject<'a>(
         story.admit("The element is played as a key of its own, without the deadline of its collection.");
         let row = row_of_element(facts, name).filter(has_versions);
         return row
-            .map(|row| (Policy::Lww, row))
+            .map(|row| (OF_ELEMENTS, row))
             .ok_or_else(|| "no member has a version of this element".to_owned());
     }
     match facts.rows.get(&facts.key).filter(has_versions) {

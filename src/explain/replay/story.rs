@@ -2,10 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::ReplayOptions;
 use crate::explain::account::listed;
-use crate::explain::cast::{CLOCK_ERROR_MIN, Cast, UNKNOWN_AUTHOR};
-use crate::model::{Key, Origin, Policy, Version, WallTime};
+use crate::explain::cast::{CLOCK_ERROR_MIN, KnownCast, UNKNOWN_AUTHOR};
+use crate::model::{Key, Origin, Policies, Policy, Version, WallTime};
 
 /// Stands for the key in the text of a step.
 pub(super) const KEY: &str = "\u{0}";
@@ -22,9 +21,20 @@ const VALUE_BYTES_MAX: usize = 200;
 /// The names that a scenario refuses.
 const RESERVED: [&str; 6] = ["everywhere", "anywhere", "skew", "granularity", "drift", "workload"];
 
+/// The choices of the one who asks for a scenario.
+#[derive(Clone, Debug, Default)]
+pub struct ReplayOptions {
+    /// The element of a collection that the scenario is about.
+    pub element: Option<Vec<u8>>,
+    /// Whether other values take the place of the true ones.
+    pub hides_values: bool,
+    /// What the caller could not find out, each as a sentence.
+    pub unknown: Vec<String>,
+}
+
 /// A scenario in the making. Nodes are numbered in the order in which they became known.
-pub(super) struct Story<'a> {
-    cast: &'a Cast,
+pub(super) struct ReplayStory<'a> {
+    cast: &'a KnownCast,
     nodes: Vec<StoryNode>,
     /// Milliseconds since the start.
     pub now: u64,
@@ -48,10 +58,10 @@ enum StoryStep {
     Sides(Vec<BTreeSet<usize>>),
 }
 
-impl<'a> Story<'a> {
-    pub fn new(cast: &'a Cast, options: &ReplayOptions) -> Story<'a> {
+impl<'a> ReplayStory<'a> {
+    pub fn new(cast: &'a KnownCast, options: &ReplayOptions) -> ReplayStory<'a> {
         let (nodes, steps, admissions) = (Vec::new(), Vec::new(), options.unknown.clone());
-        let mut story = Story {
+        let mut story = ReplayStory {
             cast,
             nodes,
             now: BEGINNING,
@@ -225,7 +235,7 @@ impl<'a> Story<'a> {
             "  nodes: {}",
             Vec::from_iter(by_age.iter().map(|node| self.name(*node))).join(" ")
         ));
-        if policy != Policy::Lww {
+        if policy != Policies::default().of(key) {
             let strategy = policy.strategy().map(|it| format!(":{}", it.name())).unwrap_or_default();
             lines.push(format!("  config: {{ policies: \"={}{strategy}\" }}", policy.name()));
         }

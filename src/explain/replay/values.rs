@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use super::story::{KEY, SETTLE, Story, TICK, quoted};
+use super::story::{KEY, ReplayStory, SETTLE, TICK, quoted};
 use crate::explain::facts::RowFacts;
 use crate::explain::rows::{increments, joined};
 use crate::explain::writes::{losers, votes_of, whole_write};
@@ -15,7 +15,12 @@ const LOSERS_MAX: usize = 8;
 const SHORT_LIFE: u64 = 1000;
 const LONG_LIFE: u64 = 86_400_000;
 
-pub(super) fn tell_last_write(story: &mut Story<'_>, policy: Policy, row: &RowFacts, millis: u64) -> String {
+pub(super) fn tell_last_write(
+    story: &mut ReplayStory<'_>,
+    policy: Policy,
+    row: &RowFacts,
+    millis: u64,
+) -> String {
     let all = joined(policy, &row.held, millis).expect("the row has versions");
     let added = increments(policy, &all);
     let is_number = policy == Policy::Counter || !added.is_empty() && Amount::parse(&all.value).is_some();
@@ -56,7 +61,7 @@ pub(super) fn tell_last_write(story: &mut Story<'_>, policy: Policy, row: &RowFa
     value.map_or("absent".to_owned(), |value| quoted(&value))
 }
 
-fn expire(story: &mut Story<'_>, node: usize, life: u64) {
+fn expire(story: &mut ReplayStory<'_>, node: usize, life: u64) {
     story.step(format!("expire {} {KEY} {life}ms", story.name(node)));
     // The slowest clock must pass the deadline, too.
     story.now += SETTLE + story.lead(node);
@@ -64,7 +69,7 @@ fn expire(story: &mut Story<'_>, node: usize, life: u64) {
 
 /// Lets separated nodes write the winner and the writes that it has beaten. Returns its value.
 fn tell_race(
-    story: &mut Story<'_>,
+    story: &mut ReplayStory<'_>,
     policy: Policy,
     row: &RowFacts,
     winner: &Version,
@@ -125,13 +130,13 @@ fn tell_race(
 }
 
 /// A node that is none of these.
-fn free_node(story: &mut Story<'_>, taken: &BTreeSet<usize>) -> usize {
+fn free_node(story: &mut ReplayStory<'_>, taken: &BTreeSet<usize>) -> usize {
     (0..story.count())
         .find(|node| !taken.contains(node))
         .unwrap_or_else(|| story.add_node(WallTime(u64::MAX)))
 }
 
-pub(super) fn tell_siblings(story: &mut Story<'_>, row: &RowFacts, millis: u64) -> String {
+pub(super) fn tell_siblings(story: &mut ReplayStory<'_>, row: &RowFacts, millis: u64) -> String {
     let mut versions = Vec::from_iter(view::live(&row.held, millis));
     let live = versions.len();
     if live == 0 {

@@ -8,6 +8,25 @@ use crate::model::{Causality, Policy, Refusal, Reply, Strategy, Token, Version, 
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::{cell, counter, history, order, siblings};
 
+/// The policy of each element of a collection, whatever that of its key.
+pub(crate) const OF_ELEMENTS: Policy = Policy::Lww;
+
+/// What the versions of a row stand for.
+pub(crate) enum RowShape {
+    /// The last write, and the increments since.
+    Register,
+    Siblings,
+    History(crate::model::Strategy),
+}
+
+pub(crate) fn shape(policy: Policy) -> RowShape {
+    match policy {
+        Policy::Lww | Policy::Counter => RowShape::Register,
+        Policy::Siblings => RowShape::Siblings,
+        Policy::History(strategy) => RowShape::History(strategy),
+    }
+}
+
 /// The answer to a read of a key.
 pub fn reply(policy: Policy, key: KeyState<'_>) -> Reply {
     if policy == Policy::Siblings {

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::explain::{self, KeyFacts, write_id};
+use reknit::explain::{self, FactsOfKey, write_id};
 use reknit::model::{Key, Policy, Version};
 use reknit::protocol::conflict::order;
 
@@ -72,7 +72,7 @@ impl Inquiry<'_> {
         row.met.retain(|version| !known.iter().any(|it| write_id(it) == write_id(version)));
         let policy = if key.owner().is_some() { Policy::Lww } else { self.policies.of(key) };
         let millis = START_MILLIS + at.as_millis() as u64;
-        let facts = KeyFacts { key: key.clone(), policy, millis, rows: [(key.clone(), row)].into() };
+        let facts = FactsOfKey { key: key.clone(), policy, millis, rows: [(key.clone(), row)].into() };
         explain::explain(&facts, None, &log.cast).decisions
     }
 

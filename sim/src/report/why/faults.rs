@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::explain::{Account, Lack};
+use reknit::explain::{Lack, ValueAccount};
 use reknit::model::{Key, Version};
 
 use super::{Inquiry, time};
@@ -16,7 +16,7 @@ impl Inquiry<'_> {
     /// Adds the state of the node, and the reason why it lacks a version.
     pub(super) fn blame(
         &self,
-        account: &mut Account,
+        account: &mut ValueAccount,
         node: usize,
         key: &Key,
         lack: Option<&Lack>,

@@ -9,10 +9,10 @@ mod holdings;
 
 use std::time::Duration;
 
-use reknit::explain::{self, Account, KeyFacts};
+use reknit::explain::{self, FactsOfKey, ValueAccount};
 use reknit::model::{Key, Policies};
 
-use super::key_log::{Arrival, wall_millis};
+use super::key_log::{VersionArrival, wall_millis};
 use super::recording::Recording;
 use crate::check::version_names::seconds;
 pub(crate) use decisions::DecisionTeller;
@@ -23,7 +23,7 @@ const MESSAGES_MAX: usize = 3;
 
 /// `why NODE KEY [ELEMENT] [at=TIME]`
 #[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Question {
+pub struct WhyQuestion {
     /// The name of the node.
     pub node: String,
     /// The key.
@@ -51,8 +51,8 @@ impl<'a> Inquiry<'a> {
     ///
     /// # Errors
     /// The run has no such node or moment.
-    pub fn answer(&self, question: &Question, end: Duration) -> Result<String, String> {
-        let Question { node: name, key, element, at } = question;
+    pub fn answer(&self, question: &WhyQuestion, end: Duration) -> Result<String, String> {
+        let WhyQuestion { node: name, key, element, at } = question;
         let names = &self.recording.names;
         let unknown = || {
             format!(
@@ -81,17 +81,17 @@ impl<'a> Inquiry<'a> {
         Ok(account.text(&format!("{name} at {}", time(at)), &key.to_string(), element.as_deref()))
     }
 
-    pub(crate) fn facts(&self, node: usize, key: &Key, at: Duration) -> KeyFacts {
+    pub(crate) fn facts(&self, node: usize, key: &Key, at: Duration) -> FactsOfKey {
         self.recording.log.facts(key, self.policies.of(key), node, at, self.recording.lead_at(node, at))
     }
 
     /// The result of a read at a node, and the reasons for it.
-    pub fn account(&self, asked: usize, key: &Key, element: Option<&[u8]>, at: Duration) -> Account {
+    pub fn account(&self, asked: usize, key: &Key, element: Option<&[u8]>, at: Duration) -> ValueAccount {
         let (log, names) = (&self.recording.log, &self.recording.names);
         let holders = Vec::from_iter((0..names.len()).filter(|node| log.is_holder(key, *node, at)));
         let running = holders.iter().find(|node| self.separation(asked, &[**node], at).is_none());
         if let Some(reason) = self.separation(asked, &holders, at).filter(|_| !holders.contains(&asked)) {
-            let mut account = Account { shown: "unavailable".to_owned(), ..Account::default() };
+            let mut account = ValueAccount { shown: "unavailable".to_owned(), ..ValueAccount::default() };
             account.say("because", format!("it has no replica of the key, and {reason}"));
             return account;
         }
@@ -133,9 +133,9 @@ impl<'a> Inquiry<'a> {
         &self,
         node: usize,
         key: &'a Key,
-        account: &Account,
+        account: &ValueAccount,
         at: Duration,
-    ) -> Vec<(&'a Arrival, &'a Key)> {
+    ) -> Vec<(&'a VersionArrival, &'a Key)> {
         let log = &self.recording.log;
         let mut found = Vec::new();
         for (row_key, row) in log.family(key).filter_map(|(row, by_node)| Some((row, by_node.get(&node)?))) {
@@ -144,7 +144,7 @@ impl<'a> Inquiry<'a> {
                 held.iter().map(|number| log.version(*number)).filter(|it| account.sources.contains(&it.dot))
             {
                 // The result of a vote repeats a write that may have come earlier, or never.
-                let is_it = |it: &&Arrival| {
+                let is_it = |it: &&VersionArrival| {
                     it.at <= at && explain::write_id(log.version(it.version)) == explain::write_id(version)
                 };
                 found.extend(row.arrivals.iter().rfind(is_it).map(|arrival| (arrival, row_key)));

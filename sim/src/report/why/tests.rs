@@ -30,7 +30,7 @@ impl Played {
     fn ask(&self, node: &str, element: Option<&str>, millis: Option<u64>) -> Result<String, String> {
         let (element, at) = (element.map(Vec::from), millis.map(Duration::from_millis));
         Inquiry::of(&self.recording)
-            .answer(&Question { node: node.into(), key: key(), element, at }, self.end)
+            .answer(&WhyQuestion { node: node.into(), key: key(), element, at }, self.end)
     }
 
     fn assert_says(&self, node: &str, element: Option<&str>, millis: Option<u64>, parts: &[&str]) {
@@ -41,12 +41,12 @@ impl Played {
     }
 
     /// The value and the rules at the end, from what all nodes know.
-    fn ending(&self) -> (KeyFacts, String, Vec<&'static str>) {
+    fn ending(&self) -> (FactsOfKey, String, Vec<&'static str>) {
         let inquiry = Inquiry::of(&self.recording);
         let all =
             Vec::from_iter((0..self.recording.names.len()).map(|node| inquiry.facts(node, &key(), self.end)));
         let facts = replay::merged(&Vec::from_iter(&all)).unwrap();
-        let Account { shown, rules, .. } = explain::explain(&facts, None, &self.recording.log.cast);
+        let ValueAccount { shown, rules, .. } = explain::explain(&facts, None, &self.recording.log.cast);
         (facts, shown, rules)
     }
 

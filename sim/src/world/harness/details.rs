@@ -8,7 +8,7 @@ use bytes::Bytes;
 use super::{Harness, Transmission};
 use crate::check::Dump;
 use crate::clocks::START_MILLIS;
-use crate::referee::sightings::Sighting;
+use crate::referee::sightings::TurnSighting;
 use crate::report::contents;
 use crate::trace::TraceDetail;
 
@@ -38,12 +38,12 @@ impl Harness {
         let sightings = self.details.as_ref().map(|details| details.sightings[node].take());
         for sighting in sightings.into_iter().flatten() {
             let detail = match &sighting {
-                Sighting::Arrived { from, kind, entry } => {
+                TurnSighting::Arrived { from, kind, entry } => {
                     let Some(from) = self.node_called(from.as_str()) else { continue };
                     TraceDetail::Arrived { from, kind, entry }
                 }
-                Sighting::Stored(key, versions) => TraceDetail::Stored(key, versions),
-                Sighting::Counted(key, poll) => TraceDetail::Counted(key, poll),
+                TurnSighting::Stored(key, versions) => TraceDetail::Stored(key, versions),
+                TurnSighting::Counted(key, poll) => TraceDetail::Counted(key, poll),
             };
             self.trace.record_detail(at, Some(node), &detail);
         }

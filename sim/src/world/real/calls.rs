@@ -20,10 +20,10 @@ const PAGE_MAX: usize = 500;
 
 /// What the clients of a run remember between their calls.
 #[derive(Clone, Default)]
-pub(super) struct CallerMemory(Arc<Mutex<Remembered>>);
+pub(super) struct CallerMemory(Arc<Mutex<RealClientMemory>>);
 
 #[derive(Default)]
-struct Remembered {
+struct RealClientMemory {
     /// The `ETag` of the last `read` of each key that had a value.
     tags: BTreeMap<Vec<u8>, String>,
     export: Bytes,
@@ -33,12 +33,12 @@ struct Remembered {
 
 type Mirror = (Option<String>, BTreeSet<Key>);
 
-pub(super) struct Caller {
+pub(super) struct RealCaller {
     pub client: NodeClient,
     pub memory: CallerMemory,
 }
 
-impl Caller {
+impl RealCaller {
     /// The answer, and the replies to Redis commands.
     pub fn call(&self, call: &CallKind) -> (CallAnswer, Vec<RedisReply>) {
         let CallKind::Redis(commands) = call else {
@@ -55,7 +55,7 @@ impl Caller {
         )
     }
 
-    fn memory(&self) -> MutexGuard<'_, Remembered> {
+    fn memory(&self) -> MutexGuard<'_, RealClientMemory> {
         self.memory.0.lock().expect("no panic with the lock held")
     }
 

@@ -7,9 +7,9 @@ use anyhow::Result;
 use reknit::model::{ClusterLevel, Key, Policy, Request, key};
 use reknit_judge::{Context, Event};
 
-use super::calls::Caller;
+use super::calls::RealCaller;
 use super::client::{HttpAnswer, PATIENCE};
-use super::conductor::{Conductor, Ending};
+use super::conductor::{Ending, RealConductor};
 use super::machine::Power;
 use super::testimony::actions_of;
 use crate::check::answers::{CallAnswer, plain};
@@ -32,7 +32,7 @@ const COMPARISONS: u32 = 4;
 /// Each node is asked for this many keys in the end.
 const FINAL_KEYS_MAX: usize = 256;
 
-impl Conductor {
+impl RealConductor {
     /// Begins a request, and returns its id. With `is_awaited`, the story waits a while for the answer.
     pub fn ask(&mut self, node: usize, verb: &str, key: Option<&Key>, is_awaited: bool) -> u64 {
         self.requests += 1;
@@ -104,7 +104,7 @@ impl Conductor {
         let is_on = self.machines[node].has_process();
         self.in_background(id, move || {
             let answer = is_on.then(|| client.ask(&request, seen.as_ref())).flatten();
-            Box::new(move |conductor: &mut Conductor| {
+            Box::new(move |conductor: &mut RealConductor| {
                 let has_value = verb == "get" || matches!(request, Request::Add { .. });
                 let text = answer.as_ref().map_or("no reply".to_owned(), |it| it.text(has_value));
                 if is_on {
@@ -147,8 +147,8 @@ impl Conductor {
         self.testimony.add(node, [began, ended], actions_of(request, context, answer));
     }
 
-    fn caller(&self, node: usize) -> Caller {
-        Caller { client: self.machines[node].client.clone(), memory: self.memory.clone() }
+    fn caller(&self, node: usize) -> RealCaller {
+        RealCaller { client: self.machines[node].client.clone(), memory: self.memory.clone() }
     }
 
     /// A call that only reads, and whose answer is expected, may be late like any expectation.
@@ -172,7 +172,7 @@ impl Conductor {
         self.in_background(id, move || {
             let (answer, replies) =
                 if is_on { caller.call(&call.kind) } else { (CallAnswer::Silence, Vec::new()) };
-            Box::new(move |conductor: &mut Conductor| {
+            Box::new(move |conductor: &mut RealConductor| {
                 let ended = conductor.testimony.read_clocks(&conductor.clock);
                 if is_on {
                     conductor.testimony.add(
@@ -278,7 +278,7 @@ impl Conductor {
         node: Option<usize>,
         what: &str,
         expected: &str,
-        find: impl Fn(&Conductor) -> String,
+        find: impl Fn(&RealConductor) -> String,
     ) {
         if !self.wait_for(LATENESS_MAX, |conductor| find(conductor) == expected) && self.goes_on() {
             self.report(

@@ -20,7 +20,7 @@ use super::client::SeenHeader;
 use super::clock::{StoryClock, compile_preload};
 use super::machine::{Launcher, Machine, Power};
 use super::relays::Relays;
-use super::testimony::Testimony;
+use super::testimony::RealTestimony;
 use crate::check::promises::ALIVE;
 use crate::check::{Dump, Site, Violation};
 use crate::clocks::START_MILLIS;
@@ -38,9 +38,9 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(250);
 const ANSWER_TIME: Duration = Duration::from_secs(2);
 
 /// The end of a request, which its thread leaves to the conductor.
-pub(super) type Ending = Box<dyn FnOnce(&mut Conductor) + Send>;
+pub(super) type Ending = Box<dyn FnOnce(&mut RealConductor) + Send>;
 
-pub(super) struct Conductor {
+pub(super) struct RealConductor {
     pub scenario: Scenario,
     pub policies: Policies,
     // Processes end before their relays and folders.
@@ -51,7 +51,7 @@ pub(super) struct Conductor {
     pub launcher: Launcher,
     pub clock: StoryClock,
     pub trace: Trace,
-    pub testimony: Testimony,
+    pub testimony: RealTestimony,
     pub violations: Vec<Violation>,
     pub refused_steps: Vec<String>,
     pub memory: CallerMemory,
@@ -75,14 +75,14 @@ pub(super) struct Conductor {
     _folder: TempDir,
 }
 
-impl Conductor {
+impl RealConductor {
     pub fn new(
         scenario: &Scenario,
         seed: u64,
         program: PathBuf,
         options: RealOptions,
         mut trace: Trace,
-    ) -> Result<Conductor> {
+    ) -> Result<RealConductor> {
         let folder = tempfile::Builder::new().prefix("reknit-real-").tempdir()?;
         let names = Vec::from_iter(scenario.all_nodes().cloned());
         let machines = names
@@ -96,7 +96,7 @@ impl Conductor {
         let policies = scenario.last_policies();
         trace.record_detail(Duration::ZERO, None, &TraceDetail::Policies(&policies));
         trace.record_detail(Duration::ZERO, None, &TraceDetail::InStep(false));
-        let mut conductor = Conductor {
+        let mut conductor = RealConductor {
             scenario: scenario.clone(),
             policies,
             relays: Relays::open(&Vec::from_iter(machines.iter().map(|machine| machine.client.port)))?,
@@ -112,7 +112,7 @@ impl Conductor {
             )?,
             machines,
             trace,
-            testimony: Testimony::of(scenario),
+            testimony: RealTestimony::of(scenario),
             violations: Vec::new(),
             refused_steps: Vec::new(),
             memory: CallerMemory::default(),
@@ -201,7 +201,11 @@ impl Conductor {
     }
 
     /// Follows the nodes until something is so, for at most `patience` of real time. Returns whether it is.
-    pub fn wait_for(&mut self, patience: Duration, mut is_so: impl FnMut(&mut Conductor) -> bool) -> bool {
+    pub fn wait_for(
+        &mut self,
+        patience: Duration,
+        mut is_so: impl FnMut(&mut RealConductor) -> bool,
+    ) -> bool {
         let began = Instant::now();
         loop {
             self.follow_nodes();

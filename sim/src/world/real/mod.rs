@@ -56,7 +56,7 @@ pub(crate) fn run(
     for field in playable::ignored_fields(scenario) {
         eprintln!("note: real processes play {} without `{field}`", scenario.name);
     }
-    let play = || conductor::Conductor::new(scenario, seed, program()?, options, trace)?.play();
+    let play = || conductor::RealConductor::new(scenario, seed, program()?, options, trace)?.play();
     play().map_err(|error| format!("{error:#}"))
 }
 

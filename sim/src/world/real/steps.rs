@@ -12,7 +12,7 @@ use serde_json::{Value as Json, json};
 
 use super::client::PATIENCE;
 use super::clock::ClockChange;
-use super::conductor::Conductor;
+use super::conductor::RealConductor;
 use super::machine::Power;
 use super::relays::LinePace;
 use crate::scenario::calls::CallKind;
@@ -26,7 +26,7 @@ fn millis(time: Duration) -> String {
     format!("{}ms", time.as_millis())
 }
 
-impl Conductor {
+impl RealConductor {
     /// Gives each node the settings that it has in the other worlds, and lays the lines.
     pub fn configure_all(&mut self) {
         let scenario = self.scenario.clone();
@@ -141,7 +141,7 @@ impl Conductor {
         placed_prefixes(&rules.unwrap_or_default(), self.machines.len())
             .into_iter()
             .for_each(|event| self.testimony.note(event));
-        let is_up = |conductor: &mut Conductor| {
+        let is_up = |conductor: &mut RealConductor| {
             conductor.machines[node].client.get("/health").is_some_and(|it| it.json()["mode"].is_string())
         };
         anyhow::ensure!(
@@ -152,7 +152,7 @@ impl Conductor {
         Ok(())
     }
 
-    /// Like [`Conductor::start`], unless the node is off or paused.
+    /// Like [`RealConductor::start`], unless the node is off or paused.
     pub fn restart_if_on(&mut self, node: usize) -> Result<()> {
         if self.machines[node].power == Power::On { self.start(node) } else { Ok(()) }
     }
@@ -285,7 +285,7 @@ impl Conductor {
         let (id, client) = (self.ask(node, verb, None, true), self.machines[node].client.clone());
         self.in_background(id, move || {
             let answer = client.post(&format!("/members/{verb}"), &body);
-            Box::new(move |conductor: &mut Conductor| {
+            Box::new(move |conductor: &mut RealConductor| {
                 conductor.answered(id, node, answer.as_ref().map(|it| (it.status, it.text(false))));
                 match (answer.map(|it| it.status), removed) {
                     (Some(200), Some(removed)) => {

@@ -12,7 +12,7 @@ use crate::scenario::Scenario;
 use crate::world::harness::witness::{answers, pace};
 use crate::world::settings;
 
-pub(super) struct Testimony {
+pub(super) struct RealTestimony {
     pub history: History,
     began: Instant,
     /// By key, the position of the read whose context a write with `saw=last` sends.
@@ -21,8 +21,8 @@ pub(super) struct Testimony {
     pub written: BTreeSet<Key>,
 }
 
-impl Testimony {
-    pub fn of(scenario: &Scenario) -> Testimony {
+impl RealTestimony {
+    pub fn of(scenario: &Scenario) -> RealTestimony {
         // A busy machine can delay any write for any time.
         let settings = reknit_judge::Settings {
             delivery_time: Duration::MAX,
@@ -33,7 +33,7 @@ impl Testimony {
             operations: Vec::new(),
             events: vec![(Duration::ZERO, Event::Disturbed(true))],
         };
-        Testimony { history, began: Instant::now(), reads: BTreeMap::new(), written: BTreeSet::new() }
+        RealTestimony { history, began: Instant::now(), reads: BTreeMap::new(), written: BTreeSet::new() }
     }
 
     pub fn note(&mut self, event: Event) {
