@@ -4,7 +4,9 @@ use std::cell::RefCell;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit_actor::{Actor, NodeId};
+use reknit_actor::{Actor, Disk, NodeId};
+
+use crate::device::SimDevice;
 
 /// The nodes of a run and all requests so far.
 pub struct Cluster<A: Actor> {
@@ -14,7 +16,10 @@ pub struct Cluster<A: Actor> {
     pub(crate) is_member: Vec<bool>,
     /// `None` while a node is down.
     pub(crate) actors: Vec<Option<A>>,
+    pub(crate) disks: Vec<SimDevice>,
     pub(crate) history: Vec<Call<A::Request, A::Reply>>,
+    /// The length of the history when the faults ended.
+    pub(crate) calls_under_faults: Option<usize>,
     pub(crate) counts: RefCell<BTreeMap<&'static str, u64>>,
 }
 
@@ -34,9 +39,20 @@ impl<A: Actor> Cluster<A> {
         self.ids.iter().zip(&self.is_member).filter_map(|(id, is_member)| is_member.then_some(id))
     }
 
-    /// All requests that were sent to a running node, in the order of sending.
+    /// A copy of the synced values of a node, also of one that is down. `None` if the run has no such node.
+    pub fn disk(&self, node: &NodeId) -> Option<Disk> {
+        let position = self.ids.iter().position(|id| id == node)?;
+        Some(self.disks[position].copy())
+    }
+
+    /// All requests that were sent to a running node, in the order of sending. Each attempt is a call of its own.
     pub fn history(&self) -> &[Call<A::Request, A::Reply>] {
         &self.history
+    }
+
+    /// The part of the history since the faults have ended, with the requests of [`System::after_faults`](crate::System::after_faults).
+    pub fn history_after_faults(&self) -> &[Call<A::Request, A::Reply>] {
+        &self.history[self.calls_under_faults.unwrap_or(self.history.len())..]
     }
 
     /// Counts the situation `name` if `has_happened`. See [`System::SOMETIMES`](crate::System::SOMETIMES).

@@ -18,11 +18,13 @@ pub struct FollowUp<Q> {
 
 impl<Q> FollowUp<Q> {
     /// A further attempt at the same operation. The reply that a scenario expects is that of the last attempt.
+    /// [`linearizable`](crate::linearizable) expects that all attempts together take effect at most once.
     pub fn retry(node: NodeId, request: Q) -> Self {
         FollowUp { node, request, wait: REACTION_MIN, is_retry: true }
     }
 
-    /// A new operation, such as a write that depends on a read. Clients begin none once the faults have ended.
+    /// A new operation, such as a write that depends on a read. Once the faults have ended, only the clients of
+    /// [`System::after_faults`](crate::System::after_faults) begin any.
     pub fn next(node: NodeId, request: Q) -> Self {
         FollowUp { is_retry: false, ..FollowUp::retry(node, request) }
     }

@@ -77,7 +77,9 @@
 #[doc(hidden)]
 pub mod parts;
 mod verb;
+mod device;
 mod cluster;
+mod attempts;
 mod follow_up;
 mod system;
 mod linearizability;

@@ -6,10 +6,14 @@
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::fmt::Debug;
+use std::time::Duration;
 
+use crate::attempts::by_operation;
 use crate::cluster::{Call, Violation};
 use crate::parts::figures::show_duration;
 
+/// The code of a history that the checker cannot decide.
+pub(crate) const UNDECIDED: &str = "undecided";
 /// The number of steps per reply in each attempt, apart from those of the call that ends.
 const WIDTHS: [usize; 5] = [0, 32, 512, 8192, usize::MAX];
 /// Maximum number of steps in one attempt, beyond [`STEPS_PER_CALL`] for each call.
@@ -55,23 +59,58 @@ pub enum Effect {
     Unknown,
 }
 
-/// Checks that each request appears to take effect at one moment between its call and its reply.
+/// Checks that each operation appears to take effect once, at one moment between its call and its reply.
+///
+/// In the whole history of a run, the attempts that [`FollowUp::retry`](crate::FollowUp::retry) joins are one operation, up
+/// to the first one that was carried out. You may translate its requests and replies. In a part of it, and in a history from
+/// elsewhere, each call is an operation.
 ///
 /// # Errors
 /// `not-linearizable` names the first reply that no order explains. `undecided` means that so many requests overlap
-/// that the search has reached its limit of steps.
+/// that the search has reached its limit of steps. The simulator counts such a run, and goes on.
 pub fn linearizable<M: Model>(history: &[Call<M::Request, M::Reply>]) -> Result<(), Violation> {
     let mut objects: BTreeMap<String, Vec<_>> = BTreeMap::new();
-    for call in history {
-        let effect = call.reply().map_or(Effect::Unknown, M::effect);
-        if effect == Effect::Done || effect == Effect::Unknown && !M::is_read(&call.request) {
-            objects.entry(M::object(&call.request)).or_default().push(call);
+    for attempts in by_operation(history) {
+        for operation in
+            attempts.split_inclusive(|call| effect::<M>(call) == Effect::Done).filter_map(joined::<M>)
+        {
+            objects.entry(M::object(&operation.last.request)).or_default().push(operation);
         }
     }
-    objects.values().try_for_each(|calls| check_object::<M>(calls))
+    let mut verdict = Ok(());
+    for operations in objects.values() {
+        match check_object::<M>(operations) {
+            Ok(()) => {}
+            // Another object may still prove a violation.
+            Err(violation) if violation.code == UNDECIDED => verdict = verdict.and(Err(violation)),
+            Err(violation) => return Err(violation),
+        }
+    }
+    verdict
 }
 
-fn check_object<M: Model>(calls: &[&Call<M::Request, M::Reply>]) -> Result<(), Violation> {
+/// The attempts at one operation that may have had an effect.
+struct JoinedAttempts<'a, M: Model> {
+    /// The time of the first one.
+    asked: Duration,
+    /// Only this one can have a result.
+    last: &'a Call<M::Request, M::Reply>,
+}
+
+fn effect<M: Model>(call: &Call<M::Request, M::Reply>) -> Effect {
+    call.reply().map_or(Effect::Unknown, M::effect)
+}
+
+/// `None` if the operation can neither have changed nor shown anything.
+fn joined<'a, M: Model>(attempts: &[&'a Call<M::Request, M::Reply>]) -> Option<JoinedAttempts<'a, M>> {
+    let counts = |call: &&&Call<_, _>| effect::<M>(call) != Effect::Refused;
+    let first = attempts.iter().find(counts)?;
+    let last = attempts.iter().rfind(counts)?;
+    let matters = effect::<M>(last) == Effect::Done || !M::is_read(&last.request);
+    matters.then_some(JoinedAttempts { asked: first.asked, last })
+}
+
+fn check_object<M: Model>(calls: &[JoinedAttempts<'_, M>]) -> Result<(), Violation> {
     let mut verdict = Ok(());
     for width in WIDTHS {
         let steps_left = STEPS_MAX + STEPS_PER_CALL * calls.len();
@@ -108,7 +147,7 @@ impl<M: Model> Explanations<M> {
 }
 
 struct Search<'a, M: Model> {
-    calls: &'a [&'a Call<M::Request, M::Reply>],
+    calls: &'a [JoinedAttempts<'a, M>],
     /// The calls that have begun and not ended.
     open: Vec<usize>,
     width: usize,
@@ -122,7 +161,8 @@ impl<M: Model> Search<'_, M> {
         let mut moments = Vec::new();
         for (index, call) in self.calls.iter().enumerate() {
             moments.push((call.asked, false, index));
-            moments.extend(self.reply(index).and(call.answer.as_ref()).map(|(at, _)| (*at, true, index)));
+            moments
+                .extend(self.reply(index).and(call.last.answer.as_ref()).map(|(at, _)| (*at, true, index)));
         }
         // At equal times, calls come before replies, so the two overlap.
         moments.sort();
@@ -140,7 +180,7 @@ impl<M: Model> Search<'_, M> {
 
     /// The reply of a call that certainly took effect.
     fn reply(&self, index: usize) -> Option<&M::Reply> {
-        self.calls[index].reply().filter(|reply| M::effect(reply) == Effect::Done)
+        self.calls[index].last.reply().filter(|reply| M::effect(reply) == Effect::Done)
     }
 
     /// Lets open calls take effect in all orders, until the call `ending` has. Returns the explanations that remain.
@@ -157,7 +197,7 @@ impl<M: Model> Search<'_, M> {
             .open
             .iter()
             .copied()
-            .filter(|open| *open != ending && !M::is_read(&self.calls[*open].request));
+            .filter(|open| *open != ending && !M::is_read(&self.calls[*open].last.request));
         let (changes, mut steps): (Vec<usize>, usize) = (changes.collect(), 0);
         while let Some(mut known) = queue.pop_front() {
             if known.done.remove(&ending) {
@@ -181,9 +221,10 @@ impl<M: Model> Search<'_, M> {
             }
             if steps >= self.steps_left {
                 self.steps_left = 0;
-                let advice = "send fewer requests, or implement Model::is_read and Model::object";
+                let advice =
+                    "send fewer requests for one Model::object, and name the reads in Model::is_read";
                 return Err(self.violation(
-                    "undecided",
+                    UNDECIDED,
                     ending,
                     &format!("too many requests overlap; {advice}"),
                 ));
@@ -200,7 +241,7 @@ impl<M: Model> Search<'_, M> {
     /// Lets a call take effect. Returns the reply of the model if the call has got another one.
     fn applied(&self, known: &Explanation<M>, index: usize) -> Result<Explanation<M>, M::Reply> {
         let mut next = known.clone();
-        let reply = next.model.apply(&self.calls[index].request);
+        let reply = next.model.apply(&self.calls[index].last.request);
         match self.reply(index) {
             None => next.guessed.insert(index),
             Some(given) if *given == reply => next.done.insert(index),
@@ -212,7 +253,7 @@ impl<M: Model> Search<'_, M> {
     /// Lets all open reads take effect that agree with the state. This never rules out an order.
     fn with_reads(&self, mut known: Explanation<M>) -> Explanation<M> {
         for &index in &self.open {
-            let request = &self.calls[index].request;
+            let request = &self.calls[index].last.request;
             if M::is_read(request) && self.reply(index) == Some(&known.model.apply(request)) {
                 known.done.insert(index);
             }
@@ -221,7 +262,7 @@ impl<M: Model> Search<'_, M> {
     }
 
     fn violation(&self, code: &'static str, index: usize, but: &str) -> Violation {
-        let Call { node, request, asked, .. } = self.calls[index];
+        let JoinedAttempts { asked, last: Call { node, request, .. } } = &self.calls[index];
         let (asked, reply) = (show_duration(*asked), self.reply(index).expect("only such calls end"));
         Violation::new(code, format!("{request:?} to {node} at {asked} got {reply:?}, but {but}"))
     }

@@ -1,16 +1,14 @@
 //! The machine below one actor: its disk, its clocks, and the inputs that wait for it.
 
 use std::collections::{BTreeMap, VecDeque};
-use std::io;
-use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit_actor::parts::{Backlog, Changes, Device, Rows, apply, open_disk};
-use reknit_actor::{Actor, Disk, Output, RequestId};
+use reknit_actor::parts::Backlog;
+use reknit_actor::{Actor, Output, RequestId};
 
+use crate::device::SimDevice;
 use crate::parts::clocks::{ClockModel, MachineClock};
-use crate::parts::faults::{Moment, Trap};
 use crate::parts::figures::Draw;
 use crate::parts::random::{self, MomentRng};
 use crate::scenario::Scenario;
@@ -30,7 +28,8 @@ pub(crate) struct Machine<A: Actor> {
     pub key: u64,
     /// The key of its drift and of the seeds of its actor.
     pub actor_key: u64,
-    pub starts: u64,
+    /// The time of the last start, and the number of starts at that time.
+    pub last_start: Option<(Duration, u64)>,
     /// Whether the actor has ended its process itself.
     pub has_stopped: bool,
     /// The last result of `System::state`.
@@ -100,7 +99,8 @@ impl<A: Actor> Machine<A> {
         let [key, actor_key] = [None, scenario.node_seed]
             .map(|seed| random::key(seed.unwrap_or(scenario.seed), &format!("node/{name}")));
         let most = (scenario.drift * 1e6) as u64;
-        let drift_ppm = MomentRng::new(actor_key, Duration::MAX, 0).below(2 * most + 1) as i64 - most as i64;
+        let drawn = MomentRng::new(actor_key, Duration::MAX, 0).below(2 * most + 1) as i64 - most as i64;
+        let drift_ppm = scenario.own_drifts.get(name).map_or(drawn, |drift| (drift * 1e6).round() as i64);
         let model = ClockModel { skew: Draw::Each(0..=0), granularity: Duration::from_millis(1), drift_ppm };
         Machine {
             clock: MachineClock::new(&model, scenario.seed, name),
@@ -111,75 +111,19 @@ impl<A: Actor> Machine<A> {
             isolate_on: None,
             key,
             actor_key,
-            starts: 0,
+            last_start: None,
             has_stopped: false,
             state: String::new(),
             last_second: (0, Bytes::new()),
             process: Process::new(Duration::ZERO),
         }
     }
-}
 
-/// The medium below a simulated disk. Clones share it.
-#[derive(Clone, Default)]
-pub(crate) struct SimDevice(Arc<Mutex<DeviceState>>);
-
-#[derive(Default)]
-pub(crate) struct DeviceState {
-    pub durable: Rows,
-    /// The fault that waits for its moment.
-    pub armed: Option<Trap>,
-    /// The fault that has happened to this process.
-    pub sprung: Option<Moment>,
-    /// Whether the writes of a sync that returns an error become durable.
-    pub keeps_failed_sync: bool,
-    /// The number of syncs in the current turn.
-    pub syncs: u32,
-}
-
-impl SimDevice {
-    pub fn get(&self) -> MutexGuard<'_, DeviceState> {
-        self.0.lock().expect("no panic with the lock held")
-    }
-
-    pub fn open(&self) -> Disk {
-        open_disk(self.get().durable.clone(), Box::new(self.clone()))
-    }
-}
-
-impl DeviceState {
-    /// Whether the power has failed during a sync.
-    pub fn has_lost_power(&self) -> bool {
-        matches!(self.sprung, Some(Moment::BeforeSync | Moment::AfterSync))
-    }
-}
-
-impl Device for SimDevice {
-    fn commit(&mut self, changes: &Changes) -> io::Result<()> {
-        let state = &mut *self.get();
-        // The actor runs to the end of its turn, but nothing of that reaches the disk or the network.
-        if state.has_lost_power() {
-            return Ok(());
-        }
-        state.syncs += 1;
-        let is_due = |trap: &mut Trap| {
-            trap.moment != Moment::MidSend
-                && trap.position.as_mut().is_none_or(|left| {
-                    *left -= 1;
-                    *left == 0
-                })
-        };
-        let moment = state.armed.take_if(is_due).map(|trap| trap.moment);
-        state.sprung = moment.or(state.sprung);
-        let (is_kept, result) = match moment {
-            Some(Moment::BeforeSync) => (false, Ok(())),
-            Some(Moment::IoError) => (state.keeps_failed_sync, Err(io::Error::other("simulated disk error"))),
-            Some(Moment::DiskFull) => (false, Err(io::ErrorKind::StorageFull.into())),
-            Some(Moment::AfterSync | Moment::MidSend) | None => (true, Ok(())),
-        };
-        if is_kept {
-            apply(changes, &mut state.durable);
-        }
-        result
+    /// Notes a start, and returns its `Start::seed`. That depends on the time and not on earlier starts, so the removal of
+    /// one restart from a scenario leaves the seeds of the others.
+    pub fn seed_of_start(&mut self, at: Duration) -> u64 {
+        let before = self.last_start.filter(|(last, _)| *last == at).map_or(0, |(_, count)| count);
+        self.last_start = Some((at, before + 1));
+        MomentRng::new(self.actor_key ^ random::nanos(at), Duration::MAX, before + 1).draw()
     }
 }

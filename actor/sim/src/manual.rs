@@ -57,7 +57,7 @@ pub(crate) fn schema<S: System>() -> String {
         "node_seed": { "type": "integer", "minimum": 0 },
         "drawn": { "type": "integer", "minimum": 0 },
         "density": { "enum": ["calm", "rough", "storm"] },
-        "drift": { "type": ["string", "number"] },
+        "drift": { "type": ["string", "number", "object"] },
         "timeline": { "type": ["array", "null"], "maxItems": STEPS_MAX, "items": { "anyOf": steps } },
     });
     for (key, meaning) in KEYS {

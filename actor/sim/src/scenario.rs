@@ -1,5 +1,6 @@
 //! A scenario as a value and as YAML. It determines a run completely.
 
+use std::collections::BTreeMap;
 use std::io::Read;
 use std::path::Path;
 use std::time::Duration;
@@ -36,7 +37,10 @@ pub(crate) const KEYS: [(&str, &str); 11] = [
     ("network", "The settings of `set` from the beginning, such as { loss: 1% }."),
     ("drawn", "The seed of a random run. The checks see the notes that System::draw makes in it."),
     ("density", "The density of that random run: calm, rough or storm. The default is calm."),
-    ("drift", "The clocks of each node run fast or slow by up to this share, such as 1%."),
+    (
+        "drift",
+        "The clocks of each node run fast or slow by up to this share, such as 1%. { a: +5%, b: -5% } sets it node by node.",
+    ),
     (
         "timeline",
         "The steps in time order, each as TIME VERB OPERANDS. `repeat 3 every 1s:` takes a list of them.",
@@ -53,7 +57,10 @@ pub(crate) struct Scenario {
     pub later: Vec<String>,
     pub drawn: Option<u64>,
     pub density: Density,
+    /// The bound of the drifts that are drawn.
     pub drift: f64,
+    /// The drifts that are given, by node. Positive is fast.
+    pub own_drifts: BTreeMap<String, f64>,
     pub timeline: Vec<Step>,
 }
 
@@ -90,11 +97,13 @@ impl Scenario {
             ));
         };
         let (mut scenario, mut steps, mut network) = (Scenario::default(), &[][..], &[][..]);
+        let mut drifts = &[][..];
         for (key, value) in entries {
             let line = key.referenced.line();
             match (key.value.as_str(), &value.value) {
                 ("timeline", Tree::List(list)) => steps = list,
                 ("network", Tree::Map(settings)) => network = settings,
+                ("drift", Tree::Map(entries)) => drifts = entries,
                 ("cluster", Tree::Map(entries)) => {
                     for (key, value) in entries {
                         scenario
@@ -111,6 +120,11 @@ impl Scenario {
         }
         if scenario.first_nodes().is_empty() {
             return Err((1, "there are no nodes; add a line such as `nodes: a b c`".to_owned()));
+        }
+        for (node, value) in drifts {
+            scenario
+                .set_drift(&node.value, &value.value)
+                .map_err(|mistake| (node.referenced.line(), mistake))?;
         }
         for (key, value) in network {
             let step =
@@ -159,12 +173,7 @@ impl Scenario {
         match key {
             "about" => self.about = text(value)?.to_owned(),
             "seed" => self.seed = text(value)?.parse().map_err(|_| "the seed is not a whole number")?,
-            "drift" => {
-                self.drift = figures::share(text(value)?)?;
-                if self.drift > DRIFT_MAX {
-                    return Err(format!("the drift is greater than the limit of {}", show_share(DRIFT_MAX)));
-                }
-            }
+            "drift" => self.drift = drift(text(value)?)?,
             "node_seed" => self.node_seed = Some(seed(text(value)?)?),
             "drawn" => self.drawn = Some(seed(text(value)?)?),
             "density" => self.density = Density::read(text(value)?)?,
@@ -184,6 +193,33 @@ impl Scenario {
             _ => return Err(format!("unknown key '{key}', {}", instead(key, KEYS.map(|(key, _)| key)))),
         }
         Ok(())
+    }
+
+    fn set_drift(&mut self, node: &str, value: &Tree) -> Result<(), String> {
+        if !self.nodes.iter().any(|known| known == node) {
+            return Err(format!(
+                "unknown node '{node}', {}",
+                instead(node, self.nodes.iter().map(String::as_str))
+            ));
+        }
+        let value = text(value)?;
+        let signed = match value.strip_prefix('-') {
+            Some(slow) => -drift(slow)?,
+            None => drift(value.strip_prefix('+').unwrap_or(value))?,
+        };
+        self.own_drifts.insert(node.to_owned(), signed);
+        Ok(())
+    }
+
+    /// The line of the key `drift`, if a clock has any.
+    pub fn drift_line(&self) -> Option<String> {
+        let shown = |(node, drift): (&String, &f64)| {
+            format!("{}: {}{}", key(node), if *drift < 0.0 { '-' } else { '+' }, show_share(drift.abs()))
+        };
+        if self.own_drifts.is_empty() {
+            return (self.drift > 0.0).then(|| format!("drift: {}", show_share(self.drift)));
+        }
+        Some(format!("drift: {{ {} }}", Vec::from_iter(self.own_drifts.iter().map(shown)).join(", ")))
     }
 
     fn add<S: System>(&mut self, text: &str, delay: Duration) -> Result<(), String> {
@@ -224,11 +260,25 @@ impl Scenario {
         lines.push(format!("nodes: {}", scalar(&self.first_nodes().join(" "))));
         lines.extend((!self.later.is_empty()).then(|| format!("later: {}", scalar(&self.later.join(" ")))));
         lines.extend(self.drawn.map(|seed| format!("drawn: {seed}\ndensity: {}", self.density.word())));
-        lines.extend((self.drift > 0.0).then(|| format!("drift: {}", show_share(self.drift))));
+        lines.extend(self.drift_line());
         lines.push("timeline:".to_owned());
         lines.extend(self.steps().iter().map(|step| format!("  - {}", scalar(step))));
         lines.join("\n") + "\n"
     }
+}
+
+fn drift(text: &str) -> Result<f64, String> {
+    match figures::share(text)? {
+        drift if drift > DRIFT_MAX => {
+            Err(format!("the drift is greater than the limit of {}", show_share(DRIFT_MAX)))
+        }
+        drift => Ok(drift),
+    }
+}
+
+/// The name of a node as a key of a mapping. Longer names could be words of YAML, such as `null`.
+fn key(node: &str) -> String {
+    if node.len() == 1 { node.to_owned() } else { tree::quoted(node) }
 }
 
 fn text(tree: &Tree) -> Result<&str, String> {

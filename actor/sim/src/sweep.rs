@@ -12,8 +12,8 @@ use xxhash_rust::xxh3::xxh3_64_with_seed;
 use crate::cluster::Violation;
 use crate::density::Density;
 use crate::effort::Effort;
+use crate::linearizability::UNDECIDED;
 use crate::options::Options;
-use crate::parts::figures::show_share;
 use crate::parts::panics::catch_panic;
 use crate::parts::seeds::{SEEDS_FOR_COVERAGE, never_happened, sweep};
 use crate::picture::pictures;
@@ -137,6 +137,11 @@ impl<'a> Sweep<'a> {
         if failed == 0 && self.written.is_none() {
             lines.extend(self.effort.lock().expect("no panic with the lock held").lines::<S>());
         }
+        if let Some(first) = played.iter().find(|run| run.counts.contains_key(UNDECIDED)) {
+            let (count, all) = (counts[UNDECIDED], played.len());
+            let again = self.again(&format!("seed={}", first.seed));
+            lines.push(format!("warning the checker left {count} of {all} histories {UNDECIDED}; trace.txt has the cause: {again}"));
+        }
         if !counts.is_empty() {
             let counts: Vec<String> = counts.iter().map(|(name, count)| format!("{name} {count}")).collect();
             lines.push(format!("counted {}", counts.join(", ")));
@@ -249,8 +254,7 @@ impl<'a> Sweep<'a> {
         lines.extend(
             (!scenario.later.is_empty()).then(|| format!("        later: {}", scenario.later.join(" "))),
         );
-        lines
-            .extend((scenario.drift > 0.0).then(|| format!("        drift: {}", show_share(scenario.drift))));
+        lines.extend(scenario.drift_line().map(|line| format!("        {line}")));
         lines.extend(scenario.node_seed.map(|seed| format!("        node_seed: {seed}")));
         match steps.len() {
             0..=STEPS_SHOWN_MAX => lines.extend(steps.iter().map(|step| format!("        {step}"))),

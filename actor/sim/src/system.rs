@@ -87,6 +87,19 @@ pub trait System: Default + 'static {
         None
     }
 
+    /// Starts clients when the faults end, to show that the system serves again. Each is a [`FollowUp::next`] with its wait.
+    ///
+    /// They react like all others, and may begin further operations in the first half of [`System::SETTLE_TIME`]. The check
+    /// `not-served` fails if the last attempt of one of their operations gets no reply. [`Cluster::history_after_faults`] has
+    /// the replies.
+    fn after_faults(
+        &mut self,
+        _cluster: &Cluster<Self::Actor>,
+        _draws: &mut Draws,
+    ) -> Vec<FollowUp<Request<Self>>> {
+        Vec::new()
+    }
+
     /// Checks an output as it leaves a node.
     ///
     /// # Errors

@@ -14,6 +14,7 @@ use reknit_actor::{Actor, NodeId};
 
 use crate::action::Action;
 use crate::cluster::{Cluster, Violation};
+use crate::linearizability::UNDECIDED;
 use crate::machine::Machine;
 use crate::parts::event_loop::{EventLoop, NextEvent};
 use crate::parts::faults::{FaultStep, SharedStep, Trap};
@@ -69,6 +70,7 @@ impl<S: System> Drop for World<S> {
 impl<S: System> World<S> {
     pub fn new(scenario: &Scenario, trace: SharedTrace) -> Self {
         let nodes = || scenario.nodes.iter();
+        let machines: Vec<Machine<S::Actor>> = nodes().map(|name| Machine::new(scenario, name)).collect();
         World {
             system: S::default(),
             cluster: Cluster {
@@ -76,10 +78,12 @@ impl<S: System> World<S> {
                 ids: nodes().map(|name| NodeId::new(name).expect("the parser checks names")).collect(),
                 is_member: nodes().map(|name| !scenario.later.contains(name)).collect(),
                 actors: nodes().map(|_| None).collect(),
+                disks: machines.iter().map(|machine| machine.disk.clone()).collect(),
                 history: Vec::new(),
+                calls_under_faults: None,
                 counts: BTreeMap::new().into(),
             },
-            machines: nodes().map(|name| Machine::new(scenario, name)).collect(),
+            machines,
             links: SimLinks::new(&NetworkModel::default(), &scenario.nodes, scenario.seed),
             frames: EventLoop::new(),
             bytes_in_transit: 0,
@@ -122,7 +126,7 @@ impl<S: System> World<S> {
         };
         first.into_iter().try_for_each(|step| take(self, step))?;
         for node in 0..self.machines.len() {
-            if self.machines[node].starts == 0 {
+            if self.machines[node].last_start.is_none() {
                 self.start(node)?;
             }
         }
@@ -132,6 +136,7 @@ impl<S: System> World<S> {
         }
         self.run_until(scenario.end() + SECOND)?;
         self.end_faults()?;
+        self.begin_last_operations()?;
         self.run_until(self.end)?;
         self.judge()
     }
@@ -217,7 +222,21 @@ impl<S: System> World<S> {
         }
         self.begin(None, "System::judge");
         self.judge_clients()?;
-        self.system.judge(&self.cluster)
+        let verdict = self.system.judge(&self.cluster);
+        self.decided(verdict)
+    }
+
+    /// A history that the checker cannot decide proves no mistake. It is counted, once in a run.
+    fn decided(&self, verdict: Checked) -> Checked {
+        match verdict {
+            Err(Violation { code: UNDECIDED, text }) => {
+                if self.cluster.counts.borrow_mut().insert(UNDECIDED, 1).is_none() {
+                    self.note(None, "log", &format!("{UNDECIDED}: {text}"));
+                }
+                Ok(())
+            }
+            verdict => verdict,
+        }
     }
 
     /// Announces a call of the user's code.

@@ -7,6 +7,7 @@ use reknit_actor::RemoteError;
 use reknit_actor::parts::MAILBOX_MAX;
 
 use super::{Checked, World};
+use crate::attempts::note_attempt;
 use crate::cluster::{Call, Violation};
 use crate::follow_up::FollowUp;
 use crate::parts::draws::Draws;
@@ -22,13 +23,20 @@ pub(super) struct Clients<S: System> {
     /// By time, then in the order of planning.
     agenda: BTreeMap<(Duration, u64), Deed<S>>,
     planned: u64,
-    draws: Draws,
-    /// Whether the faults have ended, so that no new operation begins.
-    pub are_finishing: bool,
+    seed: u64,
+    /// The number of clients so far, by the step that began them.
+    begun: BTreeMap<String, u64>,
+    /// The number of operations so far.
+    operations: u64,
 }
 
 struct Client {
+    operation: u64,
     attempt: u32,
+    /// Each client has its own, so that the removal of a request does not change what the others do.
+    draws: Box<Draws>,
+    /// Whether it comes from `System::after_faults`.
+    is_last: bool,
     /// The reply that the scenario expects.
     expected: Option<String>,
 }
@@ -58,9 +66,23 @@ impl<S: System> Clients<S> {
             waiting: BTreeMap::new(),
             agenda: BTreeMap::new(),
             planned: 0,
-            draws: Draws::of(seed, "clients"),
-            are_finishing: false,
+            seed,
+            begun: BTreeMap::new(),
+            operations: 0,
         }
+    }
+
+    /// A new client for the step `line`.
+    fn client(&mut self, line: &str) -> Client {
+        let count = self.begun.entry(line.to_owned()).or_default();
+        *count += 1;
+        let draws = Box::new(Draws::of(self.seed, &format!("client/{count}/{line}")));
+        Client { operation: self.next_operation(), attempt: 1, draws, is_last: false, expected: None }
+    }
+
+    fn next_operation(&mut self) -> u64 {
+        self.operations += 1;
+        self.operations
     }
 
     pub fn acts_at(&self) -> Option<Duration> {
@@ -81,10 +103,22 @@ impl<S: System> World<S> {
         expected: Option<String>,
         line: &str,
     ) -> Checked {
-        self.ask(Client { attempt: 1, expected }, node, request, line)
+        let client = Client { expected, ..self.clients.client(line) };
+        self.ask(client, node, request, line)
     }
 
-    fn ask(&mut self, client: Client, node: usize, request: Request<S>, line: &str) -> Checked {
+    /// Starts the clients of `System::after_faults`.
+    pub(super) fn begin_last_operations(&mut self) -> Checked {
+        self.begin(None, "System::after_faults");
+        let mut draws = Draws::of(self.clients.seed, "after faults");
+        for request in self.system.after_faults(&self.cluster, &mut draws) {
+            let client = Client { is_last: true, ..self.clients.client("after faults") };
+            self.send_later(client, request)?;
+        }
+        Ok(())
+    }
+
+    fn ask(&mut self, mut client: Client, node: usize, request: Request<S>, line: &str) -> Checked {
         let (position, asked) = (self.cluster.history.len(), self.cluster.now);
         let call = Call { node: self.cluster.ids[node].clone(), request, asked, answer: None };
         let is_down = self.cluster.actors[node].is_none();
@@ -92,8 +126,11 @@ impl<S: System> World<S> {
             let state = if is_down { "down" } else { "busy" };
             self.note(Some(node), "log", &format!("is {state}, and misses: {line}"));
             let error = RemoteError::NotCarriedOut(format!("cannot ask node {}: it is {state}", call.node));
-            if let Some(next) = self.reaction(client.attempt, Err(&call), Some(&error)) {
+            if let Some(next) = self.reaction(&mut client, Err(&call), Some(&error)) {
                 return self.follow(client, Err(&call), Some(next));
+            }
+            if S::TIMEOUT.is_none() && client.is_last {
+                return client.compare(&call);
             }
             if S::TIMEOUT.is_none() && client.expected.is_some() {
                 return Err(Violation::new("expect", format!("node {} is {state} at `{line}`", call.node)));
@@ -102,6 +139,7 @@ impl<S: System> World<S> {
         } else {
             self.trace.get().record(asked, Some(node), EntryKind::Request(position), line);
             self.cluster.history.push(call);
+            note_attempt(asked, client.operation);
             self.clients.waiting.insert(position, client);
             self.machines[node].process.requests.push_back(position);
             self.listen(position, node);
@@ -135,16 +173,14 @@ impl<S: System> World<S> {
 
     /// Tells a waiting client that it will not learn the outcome. If it does not react, it goes on waiting.
     fn lose(&mut self, position: usize, reason: &str) -> Checked {
-        let Some(attempt) = self.clients.waiting.get(&position).map(|client| client.attempt) else {
-            return Ok(());
-        };
+        let Some(mut client) = self.clients.waiting.remove(&position) else { return Ok(()) };
         let text = format!("no reply from node {}: {reason}", self.cluster.history[position].node);
-        let Some(next) = self.reaction(attempt, Ok(position), Some(&RemoteError::OutcomeUnknown(text)))
+        let Some(next) = self.reaction(&mut client, Ok(position), Some(&RemoteError::OutcomeUnknown(text)))
         else {
+            self.clients.waiting.insert(position, client);
             return Ok(());
         };
         self.note(None, "log", &format!("request {position} fails: {reason}"));
-        let client = self.clients.waiting.remove(&position).expect("it waits");
         self.follow(client, Ok(position), Some(next))
     }
 
@@ -183,15 +219,15 @@ impl<S: System> World<S> {
         self.react(client, Ok(position))
     }
 
-    fn react(&mut self, client: Client, call: CallPlace<'_, S>) -> Checked {
-        let next = self.reaction(client.attempt, call, None);
+    fn react(&mut self, mut client: Client, call: CallPlace<'_, S>) -> Checked {
+        let next = self.reaction(&mut client, call, None);
         self.follow(client, call, next)
     }
 
     /// Asks the system what a client does after a reply, a timeout or an error.
     fn reaction(
         &mut self,
-        attempt: u32,
+        client: &mut Client,
         call: CallPlace<'_, S>,
         error: Option<&RemoteError>,
     ) -> Option<FollowUp<Request<S>>> {
@@ -199,9 +235,9 @@ impl<S: System> World<S> {
         self.begin(self.cluster.ids.iter().position(|id| *id == call.node), "System::react");
         match error {
             Some(error) => {
-                self.system.react_to_error(call, error, attempt, &self.cluster, &mut self.clients.draws)
+                self.system.react_to_error(call, error, client.attempt, &self.cluster, &mut client.draws)
             }
-            None => self.system.react(call, attempt, &self.cluster, &mut self.clients.draws),
+            None => self.system.react(call, client.attempt, &self.cluster, &mut client.draws),
         }
     }
 
@@ -212,22 +248,33 @@ impl<S: System> World<S> {
         next: Option<FollowUp<Request<S>>>,
     ) -> Checked {
         let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
-        let Some(FollowUp { node, request, wait, is_retry }) =
-            next.filter(|next| next.is_retry || !self.clients.are_finishing)
-        else {
-            return client.compare(call);
+        let may_go_on = match client.is_last {
+            // The second half is left for the system to become quiet.
+            true => self.cluster.now < self.end - S::SETTLE_TIME / 2,
+            false => self.cluster.calls_under_faults.is_none(),
         };
-        let client = match is_retry {
-            true => Client { attempt: client.attempt + 1, ..client },
-            false => client.compare(call).map(|()| Client { attempt: 1, expected: None })?,
+        let Some(next) = next.filter(|next| next.is_retry || may_go_on) else { return client.compare(call) };
+        let client = if next.is_retry {
+            Client { attempt: client.attempt + 1, ..client }
+        } else {
+            client.compare(call)?;
+            Client { operation: self.clients.next_operation(), attempt: 1, expected: None, ..client }
         };
+        self.send_later(client, next)
+    }
+
+    fn send_later(
+        &mut self,
+        client: Client,
+        FollowUp { node, request, wait, .. }: FollowUp<Request<S>>,
+    ) -> Checked {
         let unknown = || Violation::new("bad-output", format!("a client asks {node}, but that is no node"));
         let node = self.cluster.ids.iter().position(|id| *id == node).ok_or_else(unknown)?;
         self.clients.plan(self.cluster.now.saturating_add(wait), Deed::Send(client, node, request));
         Ok(())
     }
 
-    /// Fails if a client still lacks a reply that the scenario expects.
+    /// Fails if a client still lacks a reply that the scenario expects, or any reply after the faults.
     pub(super) fn judge_clients(&self) -> Checked {
         self.clients
             .waiting
@@ -248,7 +295,12 @@ impl<S: System> World<S> {
 
 impl Client {
     fn compare<Q: std::fmt::Debug, R: std::fmt::Debug>(&self, call: &Call<Q, R>) -> Checked {
-        let (Some(expected), Call { node, request, .. }) = (&self.expected, call) else { return Ok(()) };
+        let Call { node, request, .. } = call;
+        if self.is_last && call.answer.is_none() {
+            let text = format!("{request:?} to {node} got no reply, although the faults had ended");
+            return Err(Violation::new("not-served", text));
+        }
+        let Some(expected) = &self.expected else { return Ok(()) };
         let found = match call.reply().map(|reply| format!("{reply:?}")) {
             Some(text) if text == *expected || text == format!("{expected:?}") => return Ok(()),
             Some(text) => format!("node {node} replies {text} to {request:?}"),

@@ -64,7 +64,7 @@ impl<S: System> World<S> {
     pub(super) fn end_faults(&mut self) -> Checked {
         self.note(None, "phase", "faults end");
         self.trace.get().unmet = self.links.unmet().map(ToString::to_string).collect();
-        self.clients.are_finishing = true;
+        self.cluster.calls_under_faults = Some(self.cluster.history.len());
         self.links.become_benign();
         self.change_links(LinkStep::Heal);
         for node in 0..self.machines.len() {

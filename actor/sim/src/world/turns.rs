@@ -28,14 +28,14 @@ impl<S: System> World<S> {
         self.begin(Some(node), "Actor::open");
         self.note(Some(node), "start", "starts");
         let (at, id, machine) = (self.cluster.now, &self.cluster.ids[node], &mut self.machines[node]);
-        (machine.starts, machine.has_stopped) = (machine.starts + 1, false);
+        machine.has_stopped = false;
         machine.process = Process { wakeup: Some(at), ..Process::new(at) };
         let start = Start {
             id: id.clone(),
             peers,
             config: S::config(id),
             disk: machine.disk.open(),
-            seed: MomentRng::new(machine.actor_key, Duration::MAX, machine.starts).draw(),
+            seed: machine.seed_of_start(at),
             now: machine.clock.now(at, at),
         };
         self.cluster.actors[node] = self.survived(node, S::Actor::open(start))?;
@@ -150,7 +150,8 @@ impl<S: System> World<S> {
             self.power_off(node, "crash", "loses power while it sends");
         }
         self.begin(None, "System::check");
-        self.system.check(&self.cluster)
+        let verdict = self.system.check(&self.cluster);
+        self.decided(verdict)
     }
 
     fn show_state(&mut self, node: usize) {

@@ -3,6 +3,7 @@
 
 mod bad_actors;
 mod densities;
+mod operations;
 mod patterns;
 mod probe;
 mod scenarios;

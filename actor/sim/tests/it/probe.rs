@@ -34,6 +34,8 @@ impl Probe {
         let stored = self.start.disk.get("stored")?.unwrap_or(0_u64);
         match order {
             "write" | "sync" => self.start.disk.put("stored", &(stored + 1))?,
+            "once" if stored > 0 => return Ok(0),
+            "once" => return self.obey(now, "sync"),
             "received" => return Ok(self.received),
             "peers" => return Ok(self.start.peers.len() as u64),
             "log" => tracing::info!(stored, "as ordered"),
