@@ -56,7 +56,8 @@
 //! | keep several timers | [`Timers`] |
 //! | put several kinds of actors into one cluster | [`roles!`] |
 //!
-//! The guide `docs/own-actors.md` in the repository leads from an empty crate to a bug that the simulator finds.
+//! The guide `docs/own-actors.md` in this package leads from an empty crate to a bug that the simulator finds.
+//! `docs/actor-runtime.md` lists the settings and limits. The feature `tls` adds `Service::tls` and `Remote::tls`.
 
 mod time;
 mod names;

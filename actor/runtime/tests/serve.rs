@@ -130,7 +130,7 @@ async fn a_connection_without_the_greeting_of_a_member_is_closed() {
 #[tokio::test]
 async fn the_disk_of_the_first_release_opens() {
     let (folder, [address]) = (tempfile::tempdir().unwrap(), free_addresses());
-    let packed = include_bytes!("../../../tests/golden/actor-aa30ea3.redb.zst");
+    let packed = include_bytes!("actor-aa30ea3.redb.zst");
     std::fs::write(folder.path().join("actor.redb"), zstd::decode_all(&packed[..]).unwrap()).unwrap();
 
     let node = serve::<Greatest>("a", &[("a", address.as_str())], folder.path(), ()).await.unwrap();

@@ -72,7 +72,8 @@
 //! | simulate as a command, with `help` and `schema` | [`main`] |
 //! | check a history against a sequential model | [`linearizable`] |
 //!
-//! The guide `docs/own-actors.md` in the repository leads from an empty crate to a fixed bug.
+//! The guide `docs/own-actors.md` in this package leads from an empty crate to a fixed bug. `docs/actor-simulator.md`
+//! lists the faults, checks and limits. `examples/leader.rs` has an elected leader, clients that retry, and a [`Model`].
 
 #[doc(hidden)]
 pub mod parts;
