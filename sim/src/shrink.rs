@@ -2,7 +2,8 @@
 //!
 //! The search starts from the explicit scenario of the run. First it removes the steps at the end of the timeline,
 //! then network and disk problems, whole kinds of faults and nodes. Then it sifts out faults and requests. A fault is
-//! removed together with its end. It simplifies values and times. Finally it names the messages that the failure needs.
+//! removed together with its end. It simplifies values and times. If the story is still long, it plays its end alone with other
+//! seeds, and begins again. Finally it names the messages that the failure needs.
 //!
 //! A candidate must fail first for the same [`cause`]. Any other failure is a different bug. If the failure is that of a
 //! written expectation, the candidate must also keep its [`premises`].
@@ -20,6 +21,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
 
+use reknit_actor_sim::parts::excerpts::shorten_further;
 use reknit_actor_sim::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain};
 use reknit_actor_sim::parts::search::{Attempts, Shrinker};
 
@@ -131,6 +133,10 @@ pub fn shrink_until(
             hunt.fix_premises();
         }
         hunt.exhaust(&PASSES);
+        // An expectation rests on its whole story, and the full world is too slow for many seeds.
+        if hunt.premises.is_none() && world == WorldKind::Fast {
+            shorten_further(&mut hunt, runs_max / 2, |hunt| hunt.exhaust(&PASSES));
+        }
         // A regression has all phases, like any written scenario.
         hunt.accepts(Scenario { last_phase: LastPhase::Return, ..hunt.best.clone() });
         let end = explain(&mut hunt, runs_max / 2, PROBES);
@@ -308,6 +314,11 @@ impl Explainer for Hunt {
 
     fn with_lines(&self, lines: &Lines) -> Option<Scenario> {
         lines::with_lines(&self.best, lines).filter(|candidate| self.keeps_premises(candidate))
+    }
+
+    fn with_possible_lines(&self, lines: &Lines) -> Option<Scenario> {
+        let candidate = pieces::sensible(lines::with_any_lines(&self.best, lines)?);
+        check_fields(&candidate).is_ok().then_some(candidate)
     }
 
     fn sent(&mut self) -> Vec<Sent> {

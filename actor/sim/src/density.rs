@@ -17,13 +17,19 @@ pub(crate) enum Density {
     Rough,
     /// Strong gusts, and few long faults.
     Storm,
+    /// Few faults that are drawn beforehand. An adversary adds the others while the run goes on.
+    Aimed,
 }
 
 /// A storm raises the number of requests up to this one. A check of a longer history could take too long.
 const STORM_REQUESTS_MAX: u32 = 400;
 
-const WORDS: [(&str, Density); 3] =
-    [("calm", Density::Calm), ("rough", Density::Rough), ("storm", Density::Storm)];
+const WORDS: [(&str, Density); 4] = [
+    ("calm", Density::Calm),
+    ("rough", Density::Rough),
+    ("storm", Density::Storm),
+    ("aimed", Density::Aimed),
+];
 
 /// The periods of a run that have its requests. Each begins an equal part of the run.
 pub(crate) struct Gusts {
@@ -35,6 +41,10 @@ pub(crate) struct Gusts {
 
 impl Density {
     pub fn of(seed: u64) -> Density {
+        // Not drawn, because all seeds of a family must be aimed.
+        if seed % 4 >= 2 {
+            return Density::Aimed;
+        }
         Draws::of(seed, "density").weighted(&[
             (35, Density::Calm),
             (20, Density::Rough),
@@ -55,23 +65,27 @@ impl Density {
 
     /// The chance of each kind of single faults, in percent.
     pub fn fault_percent(self) -> u32 {
-        if self == Density::Storm { 15 } else { 55 }
+        match self {
+            Density::Calm | Density::Rough => 55,
+            Density::Storm => 15,
+            Density::Aimed => 5,
+        }
     }
 
     /// The mean time between two requests, before the gusts gather them. `usual` is the one that the system asks for.
     pub fn request_gap(self, draws: &mut Draws, usual: Duration, run_time: Duration) -> Duration {
+        let least = usual.min(run_time / STORM_REQUESTS_MAX);
         match self {
             Density::Calm | Density::Rough => draws.log_between(usual / 2, usual * 3),
-            Density::Storm => {
-                draws.log_between(usual / 5, usual / 2).max(usual.min(run_time / STORM_REQUESTS_MAX))
-            }
+            Density::Storm => draws.log_between(usual / 5, usual / 2).max(least),
+            Density::Aimed => draws.log_between(usual / 5, usual).max(least),
         }
     }
 
     pub fn gusts(self, seed: u64, run_time: Duration) -> Gusts {
         let mut draws = Draws::of(seed, "gusts");
         let (count, squeeze) = match self {
-            Density::Calm => (1, 1),
+            Density::Calm | Density::Aimed => (1, 1),
             Density::Rough => (draws.number(1, 4), draws.number(1, 2)),
             Density::Storm => (draws.number(1, 4), draws.number(1, 3)),
         };
@@ -81,7 +95,7 @@ impl Density {
     /// The storm of a run whose system can have these faults.
     pub fn storm(self, draws: &mut Draws, faults: &[Fault]) -> Option<Storm> {
         let (percent, gaps) = match self {
-            Density::Calm => return None,
+            Density::Calm | Density::Aimed => return None,
             Density::Rough => (55, [200, 2000]),
             Density::Storm => (85, [20, 200]),
         };

@@ -13,8 +13,12 @@ use crate::system::{Fault, System};
 
 /// Maximum number of kinds of messages. Further ones count as `message`.
 const KINDS_MAX: usize = 64;
+/// Maximum number of turning points that a sweep counts, and that its report names.
+const POINTS_KEPT_MAX: usize = 1000;
+const POINTS_SHOWN_MAX: usize = 8;
 /// The steps that only end a fault.
-const ENDS: [&str; 9] = [
+const ENDS: [&str; 10] = [
+    "wait",
     "restart ",
     "resume ",
     "heal",
@@ -38,6 +42,8 @@ pub(crate) struct Effort {
     /// By verb.
     faults: BTreeMap<String, u64>,
     messages: MessageFates,
+    /// The turning points of aimed runs, each with whether a fault was aimed at it.
+    points: BTreeMap<String, bool>,
 }
 
 impl MessageFates {
@@ -58,7 +64,11 @@ impl MessageFates {
 }
 
 impl Effort {
-    pub fn of<S: System>(scenario: &Scenario, messages: MessageFates) -> Effort {
+    pub fn of<S: System>(
+        scenario: &Scenario,
+        messages: MessageFates,
+        points: BTreeMap<String, bool>,
+    ) -> Effort {
         let mut faults = BTreeMap::new();
         for step in scenario.timeline.iter().filter(|step| !is_request(&step.line, S::VERBS)) {
             let line = step.line.strip_prefix(FAULT).unwrap_or(&step.line).trim_start();
@@ -68,13 +78,20 @@ impl Effort {
                 *faults.entry(Vec::from_iter(words).join(" ")).or_default() += 1;
             }
         }
-        Effort { runs: BTreeMap::from([(scenario.density, 1)]), faults, messages }
+        Effort { runs: BTreeMap::from([(scenario.density, 1)]), faults, messages, points }
     }
 
     pub fn add(&mut self, other: &Effort) {
         other.runs.iter().for_each(|(density, count)| *self.runs.entry(*density).or_default() += count);
         other.faults.iter().for_each(|(verb, count)| *self.faults.entry(verb.clone()).or_default() += count);
         other.messages.0.iter().for_each(|(kind, fates)| self.messages.add(kind, *fates));
+        for (point, is_struck) in &other.points {
+            *self.points.entry(point.clone()).or_default() |= is_struck;
+        }
+        // The first in the alphabet stay, in whichever order the runs end.
+        while self.points.len() > POINTS_KEPT_MAX {
+            self.points.pop_last();
+        }
     }
 
     /// The lines of a report.
@@ -91,6 +108,21 @@ impl Effort {
         for (place, fate) in FATES.iter().enumerate() {
             let spared = self.messages.0.iter().filter(|(_, fates)| !fates[place]);
             lines.push(format!("        never {fate}: {}", listed(spared.map(|(kind, _)| kind.clone()))));
+        }
+        if !self.points.is_empty() {
+            let spared = Vec::from_iter(
+                self.points.iter().filter(|(_, is_struck)| !**is_struck).map(|(point, _)| point.clone()),
+            );
+            let more = (spared.len() > POINTS_SHOWN_MAX).then(|| "…".to_owned());
+            lines.push(format!(
+                "aimed   at {} of {} turning points",
+                self.points.len() - spared.len(),
+                self.points.len()
+            ));
+            lines.push(format!(
+                "        never at: {}",
+                listed(spared.into_iter().take(POINTS_SHOWN_MAX).chain(more))
+            ));
         }
         lines
     }

@@ -11,6 +11,7 @@ use std::time::Duration;
 use crate::attempts::by_operation;
 use crate::cluster::{Call, Violation};
 use crate::parts::figures::show_duration;
+use crate::pulse::beat;
 
 /// The code of a history that the checker cannot decide.
 pub(crate) const UNDECIDED: &str = "undecided";
@@ -204,6 +205,8 @@ impl<M: Model> Search<'_, M> {
                 after.push(known);
                 continue;
             }
+            // The limit of steps ends this search. Without optimization, that takes many seconds.
+            beat();
             let is_wide = steps < self.width;
             self.has_skipped |= !is_wide && !changes.is_empty();
             let others = changes

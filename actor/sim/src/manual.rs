@@ -56,7 +56,7 @@ pub(crate) fn schema<S: System>() -> String {
         "network": { "type": "object" },
         "node_seed": { "type": "integer", "minimum": 0 },
         "drawn": { "type": "integer", "minimum": 0 },
-        "density": { "enum": ["calm", "rough", "storm"] },
+        "density": { "enum": ["calm", "rough", "storm", "aimed"] },
         "drift": { "type": ["string", "number", "object"] },
         "timeline": { "type": ["array", "null"], "maxItems": STEPS_MAX, "items": { "anyOf": steps } },
     });

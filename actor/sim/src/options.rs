@@ -27,7 +27,7 @@ pub(crate) const USAGE: &str = "\
 Arguments, also as --seed 7:
   seeds=0..100    Plays these random runs, up to the first one that fails. This is the default.
   seed=7          Plays one run, and writes its files even if it passes.
-  density=storm   Gives all random runs this density of faults and requests: calm, rough or storm. By default, each seed draws its own.
+  density=storm   Gives all random runs this density of faults and requests: calm, rough, storm or aimed. By default, each seed draws its own.
   scenario=FILE   Plays a YAML scenario with its own seed, or with those of seed= or seeds=.
   keep-going      Plays all seeds, and groups the failures.
   no-shrink       Leaves a failing run as it is.

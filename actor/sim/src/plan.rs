@@ -18,6 +18,8 @@ use crate::system::{Fault, System};
 
 const MILLI: Duration = Duration::from_millis(1);
 const SECOND: Duration = Duration::from_secs(1);
+/// The greatest drift of [`Fault::Clock`].
+const DRAWN_DRIFT_MAX: f64 = 0.05;
 
 /// The scenario of a seed. It fails if [`System::draw`] returns an invalid operation.
 pub(crate) fn random_run<S: System>(system: &mut S, seed: u64, density: Density) -> Result<Scenario, String> {
@@ -62,6 +64,9 @@ pub(crate) fn random_run<S: System>(system: &mut S, seed: u64, density: Density)
             }
             _ => add_faults(&mut scenario, fault, S::RUN_TIME),
         }
+    }
+    if density == Density::Aimed {
+        add_extremes(&mut scenario, S::FAULTS);
     }
     if scenario.timeline.len() > STEPS_MAX {
         return Err(format!(
@@ -123,6 +128,21 @@ fn add_requests<S: System>(
         even += draws.exponential(gap);
     }
     Ok(())
+}
+
+/// Draws the worst clocks, which hardly occur among uniform drifts. Fast links let more happen while the clocks disagree.
+fn add_extremes(scenario: &mut Scenario, faults: &[Fault]) {
+    let mut draws = Draws::of(scenario.seed, "extremes");
+    if faults.contains(&Fault::Clock) && draws.chance(70) {
+        let slow_percent = *draws.pick(&[30, 50]);
+        let extreme = |node: &String| {
+            (node.clone(), if draws.chance(slow_percent) { -DRAWN_DRIFT_MAX } else { DRAWN_DRIFT_MAX })
+        };
+        (scenario.drift, scenario.own_drifts) = (0.0, scenario.nodes.iter().map(extreme).collect());
+    }
+    if faults.contains(&Fault::Delay) && draws.chance(40) {
+        scenario.timeline.push(Step { at: Duration::ZERO, line: "set delay 1ms..1.2ms".to_owned() });
+    }
 }
 
 /// Adds the faults of the gusts, unless the run would get too many steps.

@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::convert::Infallible;
 use std::io::Write;
 use std::sync::mpsc::{self, RecvTimeoutError};
+use std::time::Duration;
 
+use crate::aim::SharedAdversary;
 use crate::cluster::Violation;
 use crate::logs::Logs;
 use crate::parts::diff::first_difference;
 use crate::parts::figures::show_duration;
 use crate::parts::panics::catch_panic;
+use crate::pulse::attach_pulse;
 use crate::scenario::Scenario;
 use crate::system::System;
 use crate::trace::{SharedTrace, Trace};
@@ -39,17 +42,32 @@ impl Outcome {
     }
 }
 
-/// Plays a scenario once, on a thread of its own. The thread of a run that hangs lives until the process ends.
+#[derive(Clone, Default)]
+pub(crate) struct PlayOptions {
+    /// Whether the trace lists the events.
+    pub is_listed: bool,
+    /// It has taken over the timeline.
+    pub adversary: Option<SharedAdversary>,
+    /// The run passes if it reaches this time.
+    pub until: Option<Duration>,
+}
+
 pub(crate) fn play<S: System>(scenario: &Scenario, is_listed: bool) -> Outcome {
+    play_with::<S>(scenario, PlayOptions { is_listed, ..PlayOptions::default() })
+}
+
+/// Plays a scenario once, on a thread of its own. The thread of a run that hangs lives until the process ends.
+pub(crate) fn play_with<S: System>(scenario: &Scenario, options: PlayOptions) -> Outcome {
     let trace = SharedTrace::default();
-    trace.get().is_listed = is_listed;
+    trace.get().is_listed = options.is_listed;
     trace.get().activity.name = "System::default";
     let ((sender, results), shared, own) = (mpsc::channel(), trace.clone(), scenario.clone());
     let run = move || {
+        attach_pulse(&shared);
         let _logs = tracing::subscriber::set_default(Logs(shared.clone()));
         let result = catch_panic(|| {
-            let mut world = World::<S>::new(&own, shared);
-            (world.play(&own).err(), world.counts())
+            let mut world = World::<S>::new(&own, shared, options.adversary);
+            (world.play(&own, options.until.unwrap_or(Duration::MAX)).err(), world.counts())
         });
         // The guard may have stopped waiting.
         let _ = sender.send(result);

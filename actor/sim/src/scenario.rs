@@ -36,7 +36,7 @@ pub(crate) const KEYS: [(&str, &str); 11] = [
     ("cluster", "May enclose nodes and later, as in the scenarios of the store."),
     ("network", "The settings of `set` from the beginning, such as { loss: 1% }."),
     ("drawn", "The seed of a random run. The checks see the notes that System::draw makes in it."),
-    ("density", "The density of that random run: calm, rough or storm. The default is calm."),
+    ("density", "The density of that random run: calm, rough, storm or aimed. The default is calm."),
     (
         "drift",
         "The clocks of each node run fast or slow by up to this share, such as 1%. { a: +5%, b: -5% } sets it node by node.",

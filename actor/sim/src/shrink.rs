@@ -1,15 +1,19 @@
 //! Searches for the smallest scenario that still fails with the same signature.
 
-use std::collections::BTreeSet;
+use std::collections::{BTreeMap, BTreeSet};
 use std::marker::PhantomData;
 use std::time::Duration;
 
 use crate::action::{FAULT, is_request, marked};
+use crate::aim::Tactic;
+use crate::aimed_runs::{AimedRun, drawn};
 use crate::cluster::Violation;
+use crate::density::Density;
+use crate::parts::excerpts::{SHORT_STORY, shorten_further};
 use crate::parts::explain::{Explainer, Lines, SearchEnd, Sent, explain, failing_probes};
 use crate::parts::page::Delivery;
 use crate::parts::search::{Attempts, Shrinker};
-use crate::play::{HANG, play};
+use crate::play::{HANG, Outcome, PlayOptions, play, play_with};
 use crate::scenario::{Scenario, Step};
 use crate::system::System;
 use crate::trace::{EntryKind, kind_name};
@@ -17,7 +21,7 @@ use crate::trace::{EntryKind, kind_name};
 const SECOND: Duration = Duration::from_secs(1);
 /// Maximum number of runs of each stage of a search.
 const RUNS_MAX: usize = 2_500;
-/// Maximum number of events in the runs of the first stage, and of all others. It ends the search of a system with very long runs.
+/// Maximum number of events in the runs of each stage. It ends the search of a system with very long runs.
 const EVENTS_MAX: u64 = 5_000_000;
 /// The number of other seeds with which the result should fail.
 const PROBES: u64 = 50;
@@ -32,28 +36,26 @@ const LUCKY_SEEDS_END: u64 = 16;
 /// Maximum number of attempts to make a story hold.
 const ROUNDS_MAX: usize = 4;
 
-/// The smallest scenario that was found, the number of runs, and the end of the search.
-pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (Scenario, usize, SearchEnd) {
-    let (best, attempts, seeds_end) = (scenario.clone(), Attempts::of(RUNS_MAX), SEEDS_END);
-    let mut search =
-        Search::<S> { best, violation, attempts, seeds_end, events: 0, has_hung: false, system: PhantomData };
+/// The smallest scenario that was found, the number of runs, and the end of the search. `tactic` is that of an aimed run.
+pub(crate) fn shrink<S: System>(
+    scenario: &Scenario,
+    violation: &Violation,
+    tactic: Option<&Tactic>,
+) -> (Scenario, usize, SearchEnd) {
+    let mut search = Search::<S>::new(scenario, violation);
     search.drop_notes();
     search.drop_tail();
-    search.exhaust(&[
-        Search::drop_drift,
-        Search::drop_verbs,
-        Search::sift_steps,
-        Search::drop_nodes,
-        Search::drop_steps,
-        Search::drop_pairs,
-        Search::simplify_crashes,
-        Search::shorten_gaps,
-        Search::simplify_operands,
-    ]);
-    let is_exhausted = std::mem::take(&mut search.events) > EVENTS_MAX;
+    if let Some(tactic) = tactic {
+        search.strike_earlier(tactic);
+    }
+    // In a long storm, removals hardly ever keep the failure.
+    if search.best.timeline.len() <= 5 * SHORT_STORY {
+        search.reduce();
+    }
+    shorten_further(&mut search, RUNS_MAX, Search::reduce);
     let mut end = search.steady();
     // The drift may have served only to let a random fault hit the right message.
-    let even = Scenario { drift: 0.0, ..search.best.clone() };
+    let even = Scenario { drift: 0.0, own_drifts: BTreeMap::new(), ..search.best.clone() };
     if even != search.best
         && end.failing == end.probes
         && (0..PROBES).chain([even.seed]).all(|seed| search.fails_with(&even, seed))
@@ -61,7 +63,10 @@ pub(crate) fn shrink<S: System>(scenario: &Scenario, violation: &Violation) -> (
         search.best = even;
     }
     search.show_restarts(&mut end);
-    (search.best, search.attempts.runs(), SearchEnd { gave_up: end.gave_up || is_exhausted, ..end })
+    // A story that is short and steady needs no further search.
+    let is_done = search.best.timeline.len() <= SHORT_STORY && end.failing == end.probes;
+    let gave_up = (end.gave_up || search.was_exhausted) && !is_done;
+    (search.best, search.attempts.runs(), SearchEnd { gave_up, ..end })
 }
 
 struct Search<'a, S> {
@@ -70,7 +75,12 @@ struct Search<'a, S> {
     attempts: Attempts,
     seeds_end: u64,
     events: u64,
+    /// Whether the last removal of steps has ended at the limit of events.
+    was_exhausted: bool,
     has_hung: bool,
+    /// The time from the last step to the failure: in the last run that failed, and in that of the best scenario.
+    last_delay: Duration,
+    delay: Duration,
     system: PhantomData<S>,
 }
 
@@ -154,18 +164,87 @@ impl<S: System> Explainer for Search<'_, S> {
         if self.has_hung {
             return false;
         }
-        let outcome = play::<S>(&Scenario { seed, ..candidate.clone() }, false);
-        self.has_hung = outcome.code() == Some(HANG);
-        self.events += outcome.trace.events;
-        outcome.violation.is_some_and(|found| found.signature() == self.violation.signature())
+        let outcome = play_with::<S>(&Scenario { seed, ..candidate.clone() }, self.options(candidate.end()));
+        self.is_the_failure(&outcome, candidate.end())
     }
 
     fn adopt(&mut self, candidate: Scenario, seed: u64) {
         self.best = Scenario { seed, ..candidate };
+        self.delay = self.last_delay;
     }
 }
 
-impl<S: System> Search<'_, S> {
+impl<'a, S: System> Search<'a, S> {
+    fn new(scenario: &Scenario, violation: &'a Violation) -> Self {
+        Search {
+            best: scenario.clone(),
+            violation,
+            attempts: Attempts::of(RUNS_MAX),
+            seeds_end: SEEDS_END,
+            events: 0,
+            was_exhausted: false,
+            has_hung: false,
+            last_delay: S::SETTLE_TIME,
+            delay: S::SETTLE_TIME,
+            system: PhantomData,
+        }
+    }
+
+    /// A run ends early if the failure is long overdue. Most of its events would otherwise be those of a settled cluster.
+    fn options(&self, last_step: Duration) -> PlayOptions {
+        let until = (last_step + SECOND + S::RUN_TIME / 10).saturating_add(self.delay.saturating_mul(2));
+        PlayOptions { until: Some(until), ..PlayOptions::default() }
+    }
+
+    fn is_the_failure(&mut self, outcome: &Outcome, last_step: Duration) -> bool {
+        self.has_hung = outcome.code() == Some(HANG);
+        self.events += outcome.trace.events;
+        let has_failed =
+            outcome.violation.as_ref().is_some_and(|found| found.signature() == self.violation.signature());
+        if has_failed {
+            self.last_delay = outcome.trace.activity.at.saturating_sub(last_step);
+        }
+        has_failed
+    }
+
+    /// Lets the same tactic loose on other seeds, for less time than it has needed so far.
+    fn strike_earlier(&mut self, tactic: &Tactic) {
+        self.attempts.renew(RUNS_MAX / 2);
+        for seed in 0.. {
+            // Notes of `draw` belong to one seed.
+            if self.is_over() || self.best.drawn.is_some() || self.best.timeline.len() <= SHORT_STORY {
+                break;
+            }
+            let Ok(start) = drawn::<S>(seed, Density::Aimed) else { break };
+            let end = self.best.end() * [1, 2, 3][seed as usize % 3] / 4;
+            let run = AimedRun::play::<S>(Scenario { drawn: None, ..start }, tactic, end, self.options(end));
+            self.attempts.count_probe();
+            if self.is_the_failure(&run.outcome, end) {
+                self.adopt(run.scenario, seed);
+                self.drop_tail();
+            }
+        }
+        self.events = 0;
+    }
+
+    /// Removes and simplifies steps.
+    fn reduce(&mut self) {
+        self.attempts.renew(RUNS_MAX);
+        self.events = 0;
+        self.exhaust(&[
+            Search::drop_drift,
+            Search::drop_verbs,
+            Search::sift_steps,
+            Search::drop_nodes,
+            Search::drop_steps,
+            Search::drop_pairs,
+            Search::simplify_crashes,
+            Search::shorten_gaps,
+            Search::simplify_operands,
+        ]);
+        self.was_exhausted = std::mem::take(&mut self.events) > EVENTS_MAX;
+    }
+
     /// Checks that rely on the notes of `draw` would fail merely because a drawn request is missing.
     fn is_valid(&self, candidate: &Scenario) -> bool {
         let is_asked = |step: &&Step| is_request(&step.line, S::VERBS);
@@ -198,16 +277,17 @@ impl<S: System> Search<'_, S> {
             if best.as_ref().is_none_or(|(_, best)| end.failing > best.failing) {
                 best = Some((self.best.clone(), end));
             }
-            if end.failing == end.probes || self.has_hung || self.events > EVENTS_MAX || round == ROUNDS_MAX {
+            if end.failing == end.probes || self.has_hung || round == ROUNDS_MAX {
                 break;
             }
+            self.events = 0;
             self.attempts.renew(RUNS_MAX);
             if round % 2 == 1 {
                 // Some steps may only have served to shift the timing of one seed.
                 self.seeds_end = LUCKY_SEEDS_END;
                 self.exhaust(&[Search::drop_steps]);
             }
-            if round == 2 {
+            if round == 2 || end.failing < end.probes / 2 {
                 // The failure may depend on the random numbers of the actors and clients themselves.
                 self.best.node_seed.get_or_insert(self.best.seed);
             }
@@ -263,7 +343,7 @@ impl<S: System> Search<'_, S> {
     }
 
     fn drop_drift(&mut self) {
-        self.accepts(Scenario { drift: 0.0, ..self.best.clone() });
+        self.accepts(Scenario { drift: 0.0, own_drifts: BTreeMap::new(), ..self.best.clone() });
     }
 
     /// Removes all steps with the same verb at once.
@@ -291,6 +371,7 @@ impl<S: System> Search<'_, S> {
             let candidate = |best: &Scenario, heir: &str| {
                 let mut candidate = Scenario { nodes: heirs.clone(), ..best.clone() };
                 candidate.later.retain(|other| other != node);
+                candidate.own_drifts.remove(node);
                 for step in &mut candidate.timeline {
                     let heir = if step.line.starts_with("partition ") { "" } else { heir };
                     let words = step.line.split(' ').map(|word| if word == node { heir } else { word });

@@ -9,22 +9,23 @@ use std::sync::Mutex;
 use reknit_actor::parts::printable;
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
+use crate::aim::Families;
+use crate::aimed_runs::{AimedRun, drawn};
 use crate::cluster::Violation;
 use crate::density::Density;
 use crate::effort::Effort;
 use crate::linearizability::UNDECIDED;
 use crate::options::Options;
-use crate::parts::panics::catch_panic;
 use crate::parts::seeds::{SEEDS_FOR_COVERAGE, never_happened, sweep};
 use crate::picture::pictures;
-use crate::plan::random_run;
 use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
 use crate::scenario::Scenario;
 use crate::shrink::shrink;
 use crate::system::System;
 
-/// The first seeds of a sweep are played twice, and after them one in this many. So is each seed that fails.
-const TWICE: u64 = 16;
+/// The first seeds of a sweep are played twice, and after them one in this many. So is each seed that fails. The number is
+/// odd, so that it meets aimed seeds and others.
+const TWICE: u64 = 17;
 /// Maximum number of groups of failures that are shrunk and reported.
 const FAILURES_MAX: usize = 10;
 /// Maximum number of steps of a failure in the text.
@@ -73,6 +74,7 @@ pub(crate) struct Sweep<'a> {
     written: Option<Scenario>,
     seeds: Range<u64>,
     name: String,
+    families: Families,
     /// The sum of all runs so far.
     effort: Mutex<Effort>,
     /// Returns the command that runs the simulator with these arguments.
@@ -97,7 +99,15 @@ impl<'a> Sweep<'a> {
         let file =
             options.scenario.as_deref().and_then(Path::file_stem).map(|stem| format!("-{}", stem.display()));
         let name = names.join("-") + &file.unwrap_or_default();
-        Ok(Sweep { options, written, seeds, name, effort: Mutex::default(), command })
+        Ok(Sweep {
+            options,
+            written,
+            seeds,
+            name,
+            families: Families::default(),
+            effort: Mutex::default(),
+            command,
+        })
     }
 
     pub fn run<S: System>(&self) -> Result<Report, String> {
@@ -120,7 +130,7 @@ impl<'a> Sweep<'a> {
         }
         let Range { start, end } = self.seeds;
         if failed == 0 && end - start == 1 {
-            let scenario = self.scenario::<S>(start)?;
+            let (scenario, _) = self.scenario::<S>(start)?;
             let (folder, outcome) = (self.folder(start), play::<S>(&scenario, true));
             lines.extend(
                 outcome
@@ -158,16 +168,16 @@ impl<'a> Sweep<'a> {
         Ok(Report { has_passed, failures, text: printable(lines.join("\n")) })
     }
 
-    fn scenario<S: System>(&self, seed: u64) -> Result<Scenario, String> {
-        match &self.written {
-            Some(written) => Ok(Scenario { seed, ..written.clone() }),
-            None => {
-                let density = self.options.density.unwrap_or_else(|| Density::of(seed));
-                let drawn = catch_panic(|| random_run(&mut S::default(), seed, density))
-                    .unwrap_or_else(|panic| Err(format!("System::draw or a verb {panic}")));
-                drawn.map_err(|error| format!("{error}\nagain   {}", self.again(&format!("seed={seed}"))))
+    /// The scenario of a seed, and its run if that was needed to find the scenario.
+    fn scenario<S: System>(&self, seed: u64) -> Result<(Scenario, Option<AimedRun>), String> {
+        let found = match (&self.written, self.options.density.unwrap_or_else(|| Density::of(seed))) {
+            (Some(written), _) => Ok((Scenario { seed, ..written.clone() }, None)),
+            (None, Density::Aimed) => {
+                AimedRun::of_seed::<S>(&self.families, seed).map(|run| (run.scenario.clone(), Some(run)))
             }
-        }
+            (None, density) => drawn::<S>(seed, density).map(|scenario| (scenario, None)),
+        };
+        found.map_err(|error| format!("{error}\nagain   {}", self.again(&format!("seed={seed}"))))
     }
 
     /// Plays the seeds up to the first one that ends the sweep, however many threads there are.
@@ -184,18 +194,22 @@ impl<'a> Sweep<'a> {
     }
 
     fn play_seed<S: System>(&self, seed: u64) -> Result<Played, String> {
-        let scenario = self.scenario::<S>(seed)?;
+        let (scenario, aimed) = self.scenario::<S>(seed)?;
         let is_compared = seed - self.seeds.start < TWICE || seed.is_multiple_of(TWICE);
-        if is_compared && self.scenario::<S>(seed)? != scenario {
+        let draw = || drawn::<S>(seed, scenario.density);
+        if is_compared && self.written.is_none() && draw() != draw() {
             return Err(format!(
                 "System::draw gives different operations for seed {seed}; take all random choices from Draws"
             ));
         }
-        let outcome = match (!is_compared).then(|| play::<S>(&scenario, false)) {
-            Some(once) if matches!(once.code(), None | Some(HANG)) => once,
+        let points = aimed.as_ref().map(AimedRun::points).unwrap_or_default();
+        let once =
+            aimed.map(|run| run.outcome).or_else(|| (!is_compared).then(|| play::<S>(&scenario, false)));
+        let outcome = match once {
+            Some(once) if once.code() == Some(HANG) || once.code().is_none() && !is_compared => once,
             once => play_twice::<S>(&scenario, once.as_ref()),
         };
-        let effort = Effort::of::<S>(&scenario, outcome.trace.fates);
+        let effort = Effort::of::<S>(&scenario, outcome.trace.fates, points);
         self.effort.lock().expect("no panic with the lock held").add(&effort);
         Ok(Played { seed, hash: outcome.trace.hash, counts: outcome.counts, violation: outcome.violation })
     }
@@ -208,7 +222,8 @@ impl<'a> Sweep<'a> {
         lines: &mut Vec<String>,
     ) -> Result<Failure, String> {
         let (seed, code) = (seeds[0], found.code);
-        let (mut scenario, folder) = (self.scenario::<S>(seed)?, self.folder(seed));
+        let (mut scenario, aimed) = self.scenario::<S>(seed)?;
+        let folder = self.folder(seed);
         let more = if seeds.len() > 1 { format!(" and {} more", seeds.len() - 1) } else { String::new() };
         lines.push(format!("{code} in seed {seed}{more}"));
         let file = folder.join("scenario.yaml");
@@ -226,7 +241,7 @@ impl<'a> Sweep<'a> {
                     file.display()
                 );
             }
-            let (shrunk, runs, end) = shrink::<S>(&scenario, found);
+            let (shrunk, runs, end) = shrink::<S>(&scenario, found, aimed.as_ref().map(|run| &run.tactic));
             lines.push(format!("shrunk  from {before} to {} steps in {runs} runs", shrunk.timeline.len()));
             lines.push(format!("        {end}"));
             if shrunk.drawn.is_some() {

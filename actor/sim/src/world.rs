@@ -13,6 +13,7 @@ use reknit_actor::parts::decode;
 use reknit_actor::{Actor, NodeId};
 
 use crate::action::Action;
+use crate::aim::SharedAdversary;
 use crate::cluster::{Cluster, Violation};
 use crate::linearizability::UNDECIDED;
 use crate::machine::Machine;
@@ -49,6 +50,8 @@ pub(crate) struct World<S: System> {
     /// The time at which the run ends.
     end: Duration,
     trace: SharedTrace,
+    /// Only until the last step.
+    adversary: Option<SharedAdversary>,
 }
 
 struct Frame {
@@ -68,7 +71,7 @@ impl<S: System> Drop for World<S> {
 }
 
 impl<S: System> World<S> {
-    pub fn new(scenario: &Scenario, trace: SharedTrace) -> Self {
+    pub fn new(scenario: &Scenario, trace: SharedTrace, adversary: Option<SharedAdversary>) -> Self {
         let nodes = || scenario.nodes.iter();
         let machines: Vec<Machine<S::Actor>> = nodes().map(|name| Machine::new(scenario, name)).collect();
         World {
@@ -91,54 +94,80 @@ impl<S: System> World<S> {
             events: 0,
             end: (scenario.end() + SECOND).saturating_add(S::SETTLE_TIME),
             trace,
+            adversary,
         }
     }
 
-    /// Plays the scenario up to its end or its first violation.
-    pub fn play(&mut self, scenario: &Scenario) -> Checked {
+    /// Plays the scenario up to its end, its first violation, or the time `until`.
+    pub fn play(&mut self, scenario: &Scenario, until: Duration) -> Checked {
         if let Some(seed) = scenario.drawn {
             self.begin(None, "System::draw");
             random_run(&mut self.system, seed, scenario.density)
                 .map_err(|error| Violation::new("error", error))?;
         }
         self.begin(None, "a verb");
-        let read =
-            |step: &Step| Action::read(&step.line, &scenario.nodes, S::VERBS).expect("the step was checked");
-        // These steps concern the very first start and its messages, so they come before it.
-        let (first, rest): (Vec<_>, Vec<_>) = scenario.timeline.iter().partition(|step| {
-            step.at.is_zero()
-                && matches!(
-                    read(step),
-                    Action::Fault(
-                        FaultStep::Shared(SharedStep::Message(_))
-                            | FaultStep::Crash(_, Some(Trap { is_at_start: true, .. }))
-                    )
-                )
-        });
-        let take = |world: &mut Self, step: &Step| {
-            world.begin(None, "a verb");
-            match read(step) {
-                Action::Fault(fault) => world.inject(fault, &step.line, scenario),
-                Action::Request { node, request, expected } => {
-                    world.begin_operation(node, request, expected, &step.line)
-                }
-            }
-        };
-        first.into_iter().try_for_each(|step| take(self, step))?;
+        let (first, rest): (Vec<_>, Vec<_>) =
+            scenario.timeline.iter().partition(|step| Self::precedes_start(step, scenario));
+        first.into_iter().try_for_each(|step| self.take(step, scenario))?;
         for node in 0..self.machines.len() {
             if self.machines[node].last_start.is_none() {
                 self.start(node)?;
             }
         }
-        for step in rest {
-            self.run_until(step.at)?;
-            take(self, step)?;
+        match self.adversary.clone() {
+            Some(adversary) => self.follow_adversary(&adversary, scenario, until)?,
+            None => rest.into_iter().take_while(|step| step.at <= until).try_for_each(|step| {
+                self.run_until(step.at)?;
+                self.take(step, scenario)
+            })?,
+        }
+        if until <= scenario.end() + SECOND {
+            return self.run_until(until);
         }
         self.run_until(scenario.end() + SECOND)?;
         self.end_faults()?;
         self.begin_last_operations()?;
-        self.run_until(self.end)?;
-        self.judge()
+        self.run_until(self.end.min(until))?;
+        if until < self.end { Ok(()) } else { self.judge() }
+    }
+
+    /// Whether a step concerns the very first start or its messages.
+    fn precedes_start(step: &Step, scenario: &Scenario) -> bool {
+        step.at.is_zero()
+            && matches!(
+                Action::read(&step.line, &scenario.nodes, S::VERBS),
+                Ok(Action::Fault(
+                    FaultStep::Shared(SharedStep::Message(_))
+                        | FaultStep::Crash(_, Some(Trap { is_at_start: true, .. }))
+                ))
+            )
+    }
+
+    fn take(&mut self, step: &Step, scenario: &Scenario) -> Checked {
+        self.begin(None, "a verb");
+        match Action::read(&step.line, &scenario.nodes, S::VERBS).expect("the step was checked") {
+            Action::Fault(fault) => self.inject(fault, &step.line, scenario),
+            Action::Request { node, request, expected } => {
+                self.begin_operation(node, request, expected, &step.line)
+            }
+        }
+    }
+
+    fn follow_adversary(
+        &mut self,
+        adversary: &SharedAdversary,
+        scenario: &Scenario,
+        until: Duration,
+    ) -> Checked {
+        while adversary.get().acts_at().is_some() && self.cluster.now < until {
+            self.run_until(until)?;
+            let due = adversary.get().take_step(self.cluster.now);
+            if let Some(step) = due.filter(|step| !Self::precedes_start(step, scenario)) {
+                self.take(&step, scenario)?;
+            }
+        }
+        self.adversary = None;
+        Ok(())
     }
 
     /// How often each event and situation has happened.
@@ -146,9 +175,11 @@ impl<S: System> World<S> {
         self.cluster.counts.borrow().clone()
     }
 
-    fn run_until(&mut self, until: Duration) -> Checked {
+    /// Stops earlier if the adversary acts.
+    fn run_until(&mut self, mut until: Duration) -> Checked {
         let mut standstill = 0;
         loop {
+            until = until.min(self.adversary.as_ref().and_then(|it| it.get().acts_at()).unwrap_or(until));
             let now = self.cluster.now;
             let machines = self.machines.iter().zip(0..);
             let timers = machines.filter_map(|(machine, node)| Some((machine.process.acts_at(now)?, node)));

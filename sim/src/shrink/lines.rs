@@ -39,6 +39,11 @@ pub(super) fn lines(scenario: &Scenario) -> Lines {
 
 /// The reverse of [`lines`]. `None` if a step is invalid or impossible.
 pub(super) fn with_lines(scenario: &Scenario, lines: &Lines) -> Option<Scenario> {
+    with_any_lines(scenario, lines).filter(|new| pieces::sensible(new.clone()) == *new)
+}
+
+/// The same, also with impossible steps.
+pub(super) fn with_any_lines(scenario: &Scenario, lines: &Lines) -> Option<Scenario> {
     let mut timeline = Vec::new();
     for (at, line) in &lines.steps {
         let steps = read_step(*at, &mut LineReader::new(&words(line).ok()?, &lines.nodes)).ok()?;
@@ -51,7 +56,6 @@ pub(super) fn with_lines(scenario: &Scenario, lines: &Lines) -> Option<Scenario>
     let burst = if timeline.iter().any(|timed| matches!(timed.step, Step::SetLoss(_))) { burst } else { 1 };
     let network = NetworkModel { corrupt, bandwidth, burst, ..NetworkModel::default() };
     Some(Scenario { timeline, network, ..scenario.clone() })
-        .filter(|new| pieces::sensible(new.clone()) == *new)
 }
 
 /// Passes on the messages of a run.

@@ -34,6 +34,11 @@ pub trait Explainer: Shrinker {
     /// The best scenario with another timeline, if that is valid.
     fn with_lines(&self, lines: &Lines) -> Option<Self::Scenario>;
 
+    /// The same without the steps that are impossible in it, such as the restart of a node that runs.
+    fn with_possible_lines(&self, lines: &Lines) -> Option<Self::Scenario> {
+        self.with_lines(lines)
+    }
+
     /// Plays the best scenario, and returns its messages.
     fn sent(&mut self) -> Vec<Sent>;
 

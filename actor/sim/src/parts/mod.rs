@@ -26,6 +26,7 @@ mod sieve;
 pub mod search;
 mod variations;
 pub mod explain;
+pub mod excerpts;
 pub mod arguments;
 pub mod seeds;
 pub mod progress;

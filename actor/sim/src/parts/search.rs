@@ -36,7 +36,7 @@ impl Attempts {
         self.runs_max = self.runs() + runs;
     }
 
-    pub(super) fn count_probe(&mut self) {
+    pub(crate) fn count_probe(&mut self) {
         self.probes += 1;
     }
 

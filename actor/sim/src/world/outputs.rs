@@ -5,6 +5,7 @@ use reknit_actor::{Actor, Event, Level, NodeId, Output, RequestId};
 use xxhash_rust::xxh3::xxh3_64_with_seed;
 
 use super::{Checked, Frame, SECOND, World};
+use crate::aim::TurningPoint;
 use crate::cluster::Violation;
 use crate::effort::beginning;
 use crate::parts::faults::LinkStep;
@@ -25,6 +26,7 @@ impl<S: System> World<S> {
             self.note(None, "links", &format!("isolate {} on {point}", self.cluster.ids[node]));
             self.change_links(LinkStep::Isolate(node));
         }
+        self.show_to_adversary(node, &output);
         let observed = self.system.observe(&self.cluster.ids[node], &output);
         match output {
             Output::Send { to, message } => self.send(node, &to, &message)?,
@@ -39,6 +41,20 @@ impl<S: System> World<S> {
             Output::Stop => self.machines[node].has_stopped = true,
         }
         observed
+    }
+
+    fn show_to_adversary(&self, node: usize, output: &Output<S::Actor>) {
+        let Some(adversary) = &self.adversary else { return };
+        let (point, receiver) = match output {
+            Output::Send { to, message } => (
+                TurningPoint::Sends(kind_name(&beginning(message)).to_owned()),
+                self.cluster.ids.iter().position(|id| id == to),
+            ),
+            Output::Reply { .. } => (TurningPoint::Replies, None),
+            Output::Event(event) => (TurningPoint::Logs(event.name), None),
+            Output::Stop => return,
+        };
+        adversary.get().sees(self.cluster.now, node, &point, receiver);
     }
 
     fn send(&mut self, from: usize, to: &NodeId, message: &<S::Actor as Actor>::Message) -> Checked {

@@ -155,13 +155,16 @@ impl<S: System> World<S> {
     }
 
     fn show_state(&mut self, node: usize) {
-        if !self.trace.get().has_room() {
+        if !self.trace.get().has_room() && self.adversary.is_none() {
             return;
         }
         self.begin(Some(node), "System::state");
         let state = self.cluster.actors[node].as_ref().map(S::state).unwrap_or_default();
         if state != self.machines[node].state {
             self.trace.get().list(self.cluster.now, Some(node), EntryKind::State, &state);
+            if let Some(adversary) = &self.adversary {
+                adversary.get().sees_state(self.cluster.now, node, &state);
+            }
             self.machines[node].state = state;
         }
     }

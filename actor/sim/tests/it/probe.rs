@@ -36,6 +36,7 @@ impl Probe {
             "write" | "sync" => self.start.disk.put("stored", &(stored + 1))?,
             "once" if stored > 0 => return Ok(0),
             "once" => return self.obey(now, "sync"),
+            "seed" => return Ok(self.start.seed),
             "received" => return Ok(self.received),
             "peers" => return Ok(self.start.peers.len() as u64),
             "log" => tracing::info!(stored, "as ordered"),
