@@ -1,0 +1,9 @@
+about: The later write should win. This story fails, because the clock of c is ahead.
+cluster: { nodes: a b c }
+clocks: { c: { skew: +5s } }
+timeline:
+  - 2s partition a b | c
+  - 3s put c color blue
+  - 4s put a color red
+  - 6s heal
+  - 9s get a color is red
