@@ -100,7 +100,7 @@ bench *args:
     deploy/build
     target/optimized/bench "$@"
 
-# Play runs with known bugs, write their rows of docs/mutants.md, fail if a bug is not found: just mutants | just mutants tie-keeps
+# Play runs with known bugs, write their rows of sim/MUTANTS.md, fail if a bug is not found: just mutants | just mutants tie-keeps
 [no-exit-message]
 mutants *ids:
     @cargo run --quiet --bin sim -- mutants "$@"

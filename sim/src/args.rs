@@ -355,7 +355,7 @@ A single run writes its files to target/sim/SCENARIO-WORLD-SEED/: report.html fo
 and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
 
   just mutants [ID …]   mutation test: checks that known bugs are found
-  just mutant ID …      runs the simulator with a known bug in the node; docs/mutants.md lists them
+  just mutant ID …      runs the simulator with a known bug in the node; sim/MUTANTS.md lists them
   just measure [runs=KIND] [seconds=60] [seed=0] [ID …]
                         counts the hard mutants that generated runs find without their own scenarios; runs=drawn
                         plays no variations and pairs, and all phases (default: runs=random-all, and 30 mutants)

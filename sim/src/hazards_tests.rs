@@ -1,4 +1,4 @@
-//! `docs/hazards.md` defines every hazard once and names the scenarios, tests and mutants that guard against
+//! `scenarios/HAZARDS.md` defines every hazard once and names the scenarios, tests and mutants that guard against
 //! it.
 
 use std::collections::BTreeSet;
@@ -24,7 +24,7 @@ fn root() -> PathBuf {
 }
 
 fn hazards() -> Vec<Hazard> {
-    let page = std::fs::read_to_string(root().join("docs/hazards.md")).expect("the page exists");
+    let page = std::fs::read_to_string(root().join("scenarios/HAZARDS.md")).expect("the page exists");
     let rows = page.lines().filter(|line| line.starts_with("| ") && !line.starts_with("| |"));
     let hazard = |row: &str| {
         let cells: Vec<&str> = row.trim_matches('|').split('|').map(str::trim).collect();
@@ -103,11 +103,12 @@ fn every_hazard_id_in_documents_scenarios_and_comments_is_defined() {
         .map(|folder| texts(&root.join(folder), &["rs"]))
         .collect();
     let comments: String = code.lines().filter(|line| line.trim_start().starts_with("//")).collect();
-    let documents = texts(&root.join("docs"), &["md"]);
+    let folders = ["docs", "scenarios", "sim", "bench", ".ci"];
+    let documents = folders.map(|folder| texts(&root.join(folder), &["md"])).concat();
     let scenarios: String =
         all_scenarios().iter().map(|name| load(name).expect("a valid scenario").about + "\n").collect();
     for (place, text) in [("docs", documents), ("scenarios", scenarios), ("comments", comments)] {
         let unknown: Vec<String> = ids(&text).difference(&defined).cloned().collect();
-        assert!(unknown.is_empty(), "{place}: {unknown:?} are not defined in docs/hazards.md");
+        assert!(unknown.is_empty(), "{place}: {unknown:?} are not defined in scenarios/HAZARDS.md");
     }
 }

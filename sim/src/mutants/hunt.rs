@@ -71,7 +71,7 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     }
     let needs_placement = ground == HuntingGround::Partitions;
     if class == Class::Hard {
-        let table = std::fs::read_to_string(source::workspace().join("docs/mutants.md")).unwrap_or_default();
+        let table = std::fs::read_to_string(source::workspace().join("sim/MUTANTS.md")).unwrap_or_default();
         let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id).or(mutant.scenario.as_deref()));
         let mut names = Vec::from_iter(all_scenarios());
         names.sort_by_key(|name| Some(name.as_str()) != last);

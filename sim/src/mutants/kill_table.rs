@@ -1,4 +1,4 @@
-//! The kill table: for each mutant the run that found it. `just mutants` writes it to docs/mutants.md.
+//! The kill table: for each mutant the run that found it. `just mutants` writes it to sim/MUTANTS.md.
 
 use std::collections::VecDeque;
 use std::path::Path;
@@ -17,8 +17,8 @@ const INTRODUCTION: &str = "\
 <!-- Written by `just mutants`; `just mutants ID…` renews single rows. The command fails if a mutant survives. -->
 
 A *mutant* is a known bug that is built into the node on purpose. It shows that the checks of the simulator work.
-[sim/mutants](../sim/mutants) contains the mutants as patches. Many of them re-create bugs of other stores:
-[hazards](hazards.md) lists those.
+[sim/mutants](mutants) contains the mutants as patches. Many of them re-create bugs of other stores:
+[hazards](../scenarios/HAZARDS.md) lists those.
 
 Each mutant is switched on alone. The simulator then plays random runs in the fast world, from seed 0, until one
 fails. It shrinks this run to the few steps that are needed. The run counts only if it passes without the mutant.
@@ -30,10 +30,10 @@ fails. It shrinks this run to the few steps that are needed. The run counts only
 | H (hard) | all scenarios, first the one in its last row; then 2,000 random runs |
 
 Some bugs of the membership protocol appear only in large clusters. The tests in
-[scenarios.rs](../sim/src/members/scenarios.rs) hunt these. For them, the column *check* names the test that failed.
+[scenarios.rs](src/members/scenarios.rs) hunt these. For them, the column *check* names the test that failed.
 
 Bugs of the write-ahead log appear only if the disk fails at a certain write. The campaign in
-[crash_points.rs](../sim/src/crash_points.rs) lets it fail at each write and sync.
+[crash_points.rs](src/crash_points.rs) lets it fail at each write and sync.
 
 Bugs of partitions are hunted with the scenarios and the random runs of `sim partitions`. A *tiny seed* is a run of
 `scenario=random-tiny`, and so on for the other kinds of random runs.
@@ -45,7 +45,7 @@ These mutants get no help from a written scenario.
 |---|---|---|---|---|---|---|";
 
 /// The file that has the table, from the root of the workspace.
-const DOCUMENT: &str = "docs/mutants.md";
+const DOCUMENT: &str = "sim/MUTANTS.md";
 const NOT_FOUND: &str = "**not found**";
 
 /// A mutant, and the run that found it.
@@ -163,7 +163,7 @@ fn markdown(hunted: &[Hunted]) -> String {
     page(&Vec::from_iter(lines.iter().map(String::as_str)))
 }
 
-/// Puts the rows of a [`table`] into `docs/mutants.md`, and keeps those of the other mutants.
+/// Puts the rows of a [`table`] into `sim/MUTANTS.md`, and keeps those of the other mutants.
 ///
 /// # Errors
 /// The file cannot be read or written.

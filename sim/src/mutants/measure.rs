@@ -24,11 +24,11 @@ pub fn measure(words: &[String]) -> Result<String> {
     let (options, ids): (Vec<String>, Vec<String>) =
         words.iter().cloned().partition(|word| word.contains('='));
     let plan = SearchPlan::parse(&options)?;
-    let table = source::workspace().join("docs/mutants.md");
-    let table = std::fs::read_to_string(table).context("cannot read docs/mutants.md")?;
+    let table = source::workspace().join("sim/MUTANTS.md");
+    let table = std::fs::read_to_string(table).context("cannot read sim/MUTANTS.md")?;
     let named = ids
         .iter()
-        .map(|id| find(id).with_context(|| format!("unknown mutant '{id}'; docs/mutants.md lists them")));
+        .map(|id| find(id).with_context(|| format!("unknown mutant '{id}'; sim/MUTANTS.md lists them")));
     let mutants = if ids.is_empty() { sample(&table) } else { named.collect::<Result<_>>()? };
     eprintln!("compiling the simulator with all mutants");
     let program = source::build()?;
@@ -135,6 +135,6 @@ mod tests {
 
     #[test]
     fn the_kill_table_has_enough_mutants_for_the_sample() {
-        assert_eq!(sample(include_str!("../../../docs/mutants.md")).len(), SAMPLE_SIZE);
+        assert_eq!(sample(include_str!("../../MUTANTS.md")).len(), SAMPLE_SIZE);
     }
 }
