@@ -1,4 +1,4 @@
-//! Keeps the generated tables of docs/simulator.md up to date. `UPDATE_EXPECT=1 cargo test -p reknit-sim
+//! Keeps the generated tables of sim/README.md up to date. `UPDATE_EXPECT=1 cargo test -p reknit-sim
 //! manual` writes them.
 
 use std::sync::Mutex;
@@ -10,7 +10,7 @@ static FILE_LOCK: Mutex<()> = Mutex::new(());
 pub fn assert_up_to_date(name: &str, table: &str) {
     let _guard = FILE_LOCK.lock();
     let (from, to) = (format!("<!-- {name} -->\n\n"), format!("\n<!-- end of {name} -->"));
-    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/../docs/simulator.md");
+    let path = concat!(env!("CARGO_MANIFEST_DIR"), "/README.md");
     let page = std::fs::read_to_string(path).expect("the manual");
     let (before, rest) = page.split_once(&from).expect("the beginning of the table");
     let (_, after) = rest.split_once(&to).expect("the end of the table");

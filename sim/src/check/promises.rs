@@ -1,6 +1,6 @@
 //! Every promise that the simulator checks, each defined once: its code and what a violation means.
 //!
-//! Traces, summaries and documents name promises by these codes. The table of docs/simulator.md is made from
+//! Traces, summaries and documents name promises by these codes. The table of sim/README.md is made from
 //! this list.
 
 /// Defines one constant per code, and the list of all of them.
@@ -93,7 +93,7 @@ pub(crate) fn spelled_out(code: &str) -> String {
     )
 }
 
-/// The table of docs/simulator.md.
+/// The table of sim/README.md.
 pub fn markdown() -> String {
     let rows = PROMISES.iter().map(|(code, violation)| format!("| `{code}` | {violation} |\n"));
     "| code | violated if |\n|---|---|\n".to_owned() + &rows.collect::<String>()

@@ -1,6 +1,6 @@
 //! Every fault that a random run can have, with its default probability.
 //!
-//! Random runs draw from this table, `sim faults` prints it, and `docs/simulator.md` contains it. The
+//! Random runs draw from this table, `sim faults` prints it, and `sim/README.md` contains it. The
 //! probabilities are defined only here. The text of each row describes the code that draws the fault, in
 //! `faults`, `surroundings` and `clients`.
 
