@@ -49,7 +49,7 @@ SKIPPED += ["Linked LMOVEs", "Circular BRPOPLPUSH", "PUSH resulting from BRPOPLP
 # It hangs unless the commands of two clients run in the order in which they were sent.
 SKIPPED += ["BRPOPLPUSH with multiple blocked clients"]
 SKIPPED += [] if IS_LONG else LONG_TESTS
-# Tests that fail although they use supported commands only. docs/redis.md explains the differences.
+# Tests that fail although they use supported commands only. README.md explains the differences.
 DIFFERENT = [
     "Very big payload in GET/SET",
     "PEXPIREAT with big integer works",

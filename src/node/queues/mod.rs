@@ -1,4 +1,4 @@
-//! All rules of a node for queues. `docs/queues.md` gives the reasons.
+//! All rules of a node for queues. `docs/design/queues.md` gives the reasons.
 //!
 //! | question | file |
 //! |---|---|
