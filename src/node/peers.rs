@@ -1,7 +1,7 @@
 //! Dispatches each message from a peer to the part that handles it.
 
 use super::Node;
-use crate::model::{Entry, Feature, NodeId, QuorumState};
+use crate::model::{Entry, Feature, MemberState, NodeId, QuorumState};
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::wire::kinds::{AcceptedSenders, NodePart};
@@ -32,7 +32,7 @@ impl<S: Storage> Node<S> {
 
     /// Returns the message to handle, the digest of the quorum that the sender of data knows, and its testimony.
     /// Drops data messages from nodes that are not members, data messages without the
-    /// current handshake id, and messages that need space on a full disk.
+    /// current handshake id, and messages that need space on a full disk or at a replica that departs.
     fn admit(&mut self, from: &NodeId, message: Message) -> Option<(Message, u64, Testimony)> {
         let cx = &mut self.cx;
         if message.senders() != AcceptedSenders::Anybody {
@@ -78,9 +78,12 @@ impl<S: Storage> Node<S> {
                 cx.out.count("messages_refused_disk_full", 1);
                 return None;
             }
-            if self.gossip.handoff().is_asking() && !cx.replica.state().may_lack_keys() {
-                // The others could not confirm that they have everything while this node gets more. One that still
-                // copies goes on, because the members behind it wait for its copy.
+            // The others could not confirm that they have everything while this node gets more. One that still
+            // copies goes on, because the members behind it wait for its copy.
+            let awaits_answers = self.gossip.handoff().is_asking() && !cx.replica.state().may_lack_keys();
+            // A replica that has left runs until the end of its turn. It must neither confirm a copy nor write a side note then.
+            let has_left = cx.membership.me().state == MemberState::Left;
+            if awaits_answers || has_left {
                 cx.out.count("messages_refused_handoff", 1);
                 return None;
             }
