@@ -153,13 +153,25 @@ impl<S: Storage> Node<S> {
         self.deletes.resync.look(&mut self.cx, &mut self.handshakes)
     }
 
-    /// Garbage-collects when that is due, unless the replica has gaps, or resyncs and so may hold versions that others have deleted.
+    /// Whether the replica cannot catch up before it has collected.
+    fn must_collect_to_catch_up(&self) -> bool {
+        self.has_left_out() || self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room()
+    }
+
+    /// Whether the collector waits for rows that the replica lacks. A copy that has no room for them would wait for ever. It may
+    /// collect like any node that is behind, because it removes only versions that all members have seen.
+    fn awaits_missing_rows(&self) -> bool {
+        let awaits_copy = self.cx.replica.state().may_lack_keys() && !self.must_collect_to_catch_up();
+        awaits_copy || !self.cx.replica.damaged().is_empty()
+    }
+
+    /// Garbage-collects when that is due, unless the replica waits for rows, or resyncs and so may hold versions that others have deleted.
     /// It also waits on a full disk, because removing a row takes space in the write-ahead log.
     pub(super) fn collect_garbage(&mut self) -> Result<(), StorageError> {
         if !is_due(self.deletes.collector.next_wakeup(), self.cx.now) {
             return Ok(());
         }
-        let has_gaps = !self.cx.replica.is_whole() && !self.deletes.collector.is_removing();
+        let has_gaps = self.awaits_missing_rows() && !self.deletes.collector.is_removing();
         if self.deletes.resync.is_running() || has_gaps || !self.space.is_enough() {
             self.deletes.collector.put_off(self.cx.now);
             return Ok(());
@@ -174,8 +186,7 @@ impl<S: Storage> Node<S> {
             histories::index_removed(&mut self.cx.store, &removed)?;
         }
         self.deletes.collector.on_removed_by_peer(removed);
-        let is_urgent =
-            self.has_left_out() || self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room();
+        let is_urgent = self.must_collect_to_catch_up();
         self.deletes.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);
         let has_histories = self.settings.policies.rules().any(|(_, policy)| policy.is_history());
         self.deletes.collector.set_frees_histories(has_histories && self.frees_histories());

@@ -5,7 +5,8 @@
 //!   └────────── stores a first version ──────────▶    └── a resync leaves gaps ──▶
 //! ```
 //!
-//! A replica that is copying or resyncing calls no key absent, collects nothing, joins no quorum and confirms no departure.
+//! A replica that is copying or resyncing calls no key absent, joins no quorum and confirms no departure. It collects garbage only
+//! if its disk has no room for the rest.
 //! Each message with data carries its sender's [`Testimony`], so no node has to guess the state of another.
 
 use crate::storage::{Batch, Read, StorageError, rows};
