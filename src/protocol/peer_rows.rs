@@ -3,16 +3,18 @@
 //! The item of a queue stays behind the earlier writes of its author, which may be the rest of its job. After a lost message, a
 //! node therefore *defers* the next items to a stream. If it stored them and their author failed, it would have to choose between
 //! half a job and a queue that stands still.
+//!
+//! A node also defers the rest of a push or a step that has used up its room. Small rows take several times their size on a disk.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
-use crate::model::{DotSet, Entry};
+use crate::model::{DotSet, Entry, Now};
 use crate::protocol::context::Context;
 use crate::protocol::repair;
 use crate::protocol::replica::{Merged, Replica};
 use crate::protocol::replication::items::is_item;
-use crate::storage::{Storage, StorageError};
+use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// The way by which rows have arrived.
 #[derive(Clone, Copy, Debug)]
@@ -74,8 +76,8 @@ pub(crate) fn take<'a>(
     let due: Cow<'_, [Entry]> =
         if is_admitted.contains(&false) { admitted().cloned().collect() } else { entries.into() };
     let results = match route {
-        RowRoute::Push => cx.replica.merge_all(cx.now, &mut cx.store, &due)?,
-        RowRoute::Step { .. } => cx.replica.merge_step(cx.now, &mut cx.store, &due)?,
+        RowRoute::Push => merge_while_room(cx, &due, Replica::merge_all)?,
+        RowRoute::Step { .. } => merge_while_room(cx, &due, Replica::merge_step)?,
         RowRoute::Session | RowRoute::Read => repair::take(cx, &due)?,
     };
     let taken = Vec::from_iter(admitted().zip(results));
@@ -96,6 +98,26 @@ pub(crate) fn take<'a>(
         }
     }
     Ok(taken)
+}
+
+/// Returns the results of the entries that it has merged. A disk that runs low takes one key at a time, until its room is scarce.
+fn merge_while_room<S: Storage>(
+    cx: &mut Context<S>,
+    entries: &[Entry],
+    merge: impl Fn(&mut Replica, Now, &mut S, &[Entry]) -> Result<Vec<Merged>, StorageError>,
+) -> Result<Vec<Merged>, StorageError> {
+    // With scarce room, the node has already left out all entries that need more.
+    if matches!(cx.store.room(), DiskRoom::Ample | DiskRoom::Scarce) {
+        return merge(&mut cx.replica, cx.now, &mut cx.store, entries);
+    }
+    let mut results = Vec::new();
+    for of_key in entries.chunk_by(|one, next| one.key == next.key) {
+        results.extend(merge(&mut cx.replica, cx.now, &mut cx.store, of_key)?);
+        if cx.store.room() == DiskRoom::Scarce {
+            break;
+        }
+    }
+    Ok(results)
 }
 
 /// The place of the first item in a push that follows a gap in the writes of its author.
