@@ -10,7 +10,7 @@ use super::section::{INDEX, IndexSection, SectionId};
 use super::summary::SweepNote;
 use crate::model::{DotSet, Key};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
-use crate::storage::{Storage, StorageError};
+use crate::storage::{DiskRoom, Storage, StorageError};
 
 /// Maximum number of rows and entries that one review reads.
 const REVIEW_ROWS_MAX: usize = 1024;
@@ -137,15 +137,16 @@ impl<S: Storage> OwnerEdit<'_, S> {
             0 => (REVIEW_ROWS_MAX, REVIEW_ROWS_MAX / 2),
             _ => (self.step_rows, self.step_rows),
         };
-        if let Some(after) = &self.summary.rebuild_after {
+        if let Some(after) = self.summary.rebuild_after.clone() {
+            let freed = self.make_room_for_rebuild(&after, rows_max)?;
             let head = self.owner.head();
             let [_, end] = below(head.as_bytes());
-            let range = [Bound::Excluded([head.as_bytes(), after].concat()), end];
+            let range = [Bound::Excluded([head.as_bytes(), &after].concat()), end];
             let rows = RecordWalk::new(&*self.store, borrowed(&range), false, RecordNeed::HEADS, 16);
             keys = rows.take(rows_max).map(|row| Ok(row?.0)).collect::<Result<_, StorageError>>()?;
             keys.iter().try_for_each(|key| self.follow_stored(key))?;
             self.summary.rebuild_after = keys.get(rows_max - 1).and_then(Key::row_part).map(Vec::from);
-            return Ok(keys.len());
+            return Ok(freed + keys.len());
         }
         for section in &mut self.summary.sections {
             if keys.len() < rows_max {
@@ -155,6 +156,23 @@ impl<S: Storage> OwnerEdit<'_, S> {
         let changed_at = self.summary.changed_at;
         keys.iter().try_for_each(|key| self.follow_stored(key))?;
         self.summary.changed_at = changed_at;
+        Ok(keys.len())
+    }
+
+    /// Removes as many stale entries as the next step of a rebuild can add, if the disk runs low. It may have no room for two
+    /// indexes. The rebuild has read the rows up to `after`. Returns the number of removed entries.
+    fn make_room_for_rebuild(&mut self, after: &[u8], rows_max: usize) -> Result<usize, StorageError> {
+        if self.store.room() == DiskRoom::Ample {
+            return Ok(0);
+        }
+        let mut keys = Vec::new();
+        for section in self.summary.sections.iter_mut().filter(|section| section.stale_from.is_some()) {
+            keys.extend(section.take_stale(self.store, self.owner, rows_max)?);
+        }
+        // A removal may have begun since the rebuild read such a row. The rebuild still comes to the others.
+        for key in keys.iter().filter(|key| key.row_part().is_some_and(|part| part <= after)) {
+            self.follow_stored(key)?;
+        }
         Ok(keys.len())
     }
 
