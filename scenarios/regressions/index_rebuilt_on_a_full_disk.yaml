@@ -11,3 +11,5 @@ timeline:
   - 8s corrupt b big%00%01s2mmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmm
   - 8010ms redis b SMEMBERS big
   - 13s redis a DEL big
+  # The set never fits, so a variation that loses one delete needs another.
+  - 17s redis a DEL big

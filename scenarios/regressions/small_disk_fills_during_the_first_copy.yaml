@@ -11,4 +11,6 @@ timeline:
       - 5s redis a SADD big {n}mmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmm
   - 6s restart b
   - 8s redis a DEL big is 1
+  # The set never fits, so a variation that loses one delete needs another.
+  - 12s redis a DEL big
   - 40s redis b SADD set m is 1

@@ -11,3 +11,5 @@ timeline:
       - 4500ms redis a SADD big {n}mmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmmm
   - 6s heal
   - 8s redis a DEL big
+  # The set never fits, so a variation that loses one delete needs another.
+  - 12s redis a DEL big

@@ -30,7 +30,9 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
             // A later node may never have reached its only seed node.
             Step::Leave(node) if was_cut && story.nodes == [node.clone()] => return false,
             // Without this delete, the data may never fit on the disk.
-            Step::Delete { node, .. } if crashed.contains(node) && story.config.disk_size.is_some() => {
+            Step::Delete { node, .. } | Step::Call { node, .. }
+                if is_delete(&timed.step) && crashed.contains(node) && story.config.disk_size.is_some() =>
+            {
                 return false;
             }
             _ => {}
@@ -73,6 +75,12 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     let waits_for_good = !rules.is_empty() && members.len() == 1 && members.is_subset(&wiped);
     let has_owners = rules.iter().filter_map(|rule| rule.on.as_ref()).all(has_owner);
     !waits_for_good && has_owners && are_connected(story, &members)
+}
+
+fn is_delete(step: &Step) -> bool {
+    let Step::Call { call, .. } = step else { return matches!(step, Step::Delete { .. }) };
+    let is_del = |words: &Vec<String>| words.first().is_some_and(|name| name == "DEL");
+    matches!(&call.kind, CallKind::Redis(commands) if commands.iter().any(is_del))
 }
 
 /// Whether the links between sites join these members. The last hub may have left.
