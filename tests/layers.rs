@@ -176,7 +176,17 @@ fn module(file: &Path, root: &str) -> String {
     std::iter::once("crate".to_owned()).chain(names).collect::<Vec<_>>().join("::")
 }
 
-/// The modules below `root`, each with the modules that it imports from. Re-exports of a module's own submodules, and
+/// The paths from `crate` or `super` that stand in code, outside of `use` lines and visibilities.
+fn written_paths(code: &str) -> Vec<String> {
+    let code = code.replace("(in crate::", "(");
+    let words = code.split(|c: char| !c.is_alphanumeric() && !"_:$".contains(c));
+    words
+        .filter(|word| word.starts_with("crate::") || word.starts_with("super::"))
+        .map(str::to_owned)
+        .collect()
+}
+
+/// The modules below `root`, each with the modules that it imports from or names. Re-exports of a module's own submodules, and
 /// paths from `self`, do not count as imports.
 fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     let mut texts: BTreeMap<String, String> = BTreeMap::new();
@@ -185,9 +195,12 @@ fn imports(root: &str) -> BTreeMap<String, BTreeSet<String>> {
     }
     let imports_of = |own: &String, text: &String| {
         let mut found = BTreeSet::new();
+        // Test code may use anything.
+        let text = text.split_once("#[cfg(test)] mod tests {").map_or(text.as_str(), |(code, _)| code);
         for statement in text.split(';') {
-            let Some((before, tree)) = statement.rsplit_once("use ") else { continue };
-            for path in paths(tree) {
+            let is_import = |(before, _): &(&str, &str)| before.is_empty() || before.ends_with(' ');
+            let (before, tree) = statement.rsplit_once("use ").filter(is_import).unwrap_or((statement, ""));
+            for path in paths(tree).into_iter().chain(written_paths(before)) {
                 let mut base = own.as_str();
                 let mut rest = path.as_str();
                 while let Some(after) = rest.strip_prefix("super::") {
@@ -239,6 +252,12 @@ fn names_after_crate_are_found_alone_and_in_groups() {
     assert_eq!(uses("use crate::model::{Key, node};"), ["model"]);
     assert_eq!(uses("use crate::{model::{Key, api}, node::Node, wire};"), ["model", "node", "wire"]);
     assert_eq!(uses("let a: crate::storage::X = crate::driver::y();"), ["storage", "driver"]);
+}
+
+#[test]
+fn paths_in_code_count_like_imports() {
+    let code = "pub(in crate::node) fn f(a: Vec<super::b::B>) -> u8 { crate::c::g($crate::d::D, self::e) }";
+    assert_eq!(written_paths(code), ["super::b::B", "crate::c::g"]);
 }
 
 #[test]

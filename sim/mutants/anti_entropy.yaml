@@ -44,9 +44,9 @@
         Reconciler::new(IS_ON || handshakes.has_collected_alike(peer, &cx.replica), scope.dry_run)
     - file: src/protocol/replica/merging.rs
       find: |
-        let is_collected = self.collected.contains(version.dot);
+        let is_collected = self.dots.collected.contains(version.dot);
       replace: |
-        let is_collected = self.collected.contains(version.dot) && !IS_ON;
+        let is_collected = self.dots.collected.contains(version.dot) && !IS_ON;
 
 - id: repair-overwrites
   class: medium

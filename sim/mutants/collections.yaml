@@ -234,9 +234,9 @@
   edits:
     - file: src/node/queues/arrivals.rs
       find: |
-        Some(id) if arrival.writes.is_empty()
+        has_writes: arrival.writes.is_empty(),
       replace: |
-        Some(id) if arrival.writes.is_empty() || IS_ON && is_late
+        has_writes: arrival.writes.is_empty() || IS_ON && is_late && arrival.request.is_some(),
 
 - id: pops-displace-evidence
   class: hard

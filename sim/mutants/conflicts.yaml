@@ -148,9 +148,9 @@
         let is_own = |id: &&PartId| id.origin == dot.origin && (IS_ON || id.began > key.parts_since);
     - file: src/protocol/replica/cells.rs
       find: |
-        self.own_writes.lost = self.issued;
+        self.own_writes.lost = self.author.issued;
       replace: |
-        self.own_writes.lost = if IS_ON { 0 } else { self.issued };
+        self.own_writes.lost = if IS_ON { 0 } else { self.author.issued };
 
 - id: touch-rewrites
   class: hard

@@ -173,12 +173,12 @@
     - file: src/protocol/replica.rs
       after: fn next_dot(
       find: |
-        let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
+        let is_open = |origin: &Origin| self.dots.seen.last(*origin) < Dot::SEQ_MAX;
       replace: |
-        if IS_ON && self.origin.is_none() {
-            self.origin = self.seen.origins().next();
+        if IS_ON && self.author.origin.is_none() {
+            self.author.origin = self.dots.seen.origins().next();
         }
-        let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
+        let is_open = |origin: &Origin| self.dots.seen.last(*origin) < Dot::SEQ_MAX;
 
 - id: origin-fixed
   class: medium

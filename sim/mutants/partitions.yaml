@@ -95,9 +95,9 @@
   edits:
     - file: src/protocol/replica/import.rs
       find: |
-        if !renames && !self.seen.contains(version.dot) {
+        if !renames && !self.dots.seen.contains(version.dot) {
       replace: |
-        if (IS_ON || !renames) && !self.seen.contains(version.dot) {
+        if (IS_ON || !renames) && !self.dots.seen.contains(version.dot) {
 
 - id: drop-by-seen-only
   class: hard

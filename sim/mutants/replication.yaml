@@ -95,10 +95,10 @@
     - file: src/protocol/replica/seen.rs
       after: fn mark(
       find: |
-        self.digest = None;
+        self.dots.digest = None;
       replace: |
         if !IS_ON {
-            self.digest = None;
+            self.dots.digest = None;
         }
 
 - id: digest-own
@@ -107,10 +107,10 @@
   edits:
     - file: src/protocol/replica.rs
       find: |
-        *self.digest.get_or_insert_with(|| self.seen.digest())
+        *self.dots.digest.get_or_insert_with(|| self.dots.seen.digest())
       replace: |
-        let own = self.origin.filter(|_| IS_ON).map_or(0, |origin| origin.0);
-        *self.digest.get_or_insert_with(|| self.seen.digest() ^ own)
+        let own = self.author.origin.filter(|_| IS_ON).map_or(0, |origin| origin.0);
+        *self.dots.digest.get_or_insert_with(|| self.dots.seen.digest() ^ own)
 
 - id: ack-counts-messages
   class: easy
@@ -159,11 +159,11 @@
   class: hard
   effect: A node with an empty disk stays in mode `syncing` if no peer can complete its data.
   edits:
-    - file: src/node/replication/bootstrap.rs
+    - file: src/node/replication/catch_up_rules.rs
       find: |
-        work.takes_writes |=
+        let is_cut_off =
       replace: |
-        work.takes_writes |= !IS_ON &&
+        let is_cut_off = !IS_ON &&
 
 - id: filling-blind
   class: hard
@@ -181,9 +181,9 @@
   edits:
     - file: src/node/replication/bootstrap.rs
       find: |
-        sources.is_some() &&
+        knows_sources: sources.is_some(),
       replace: |
-        (!IS_ON || self.has_data()) && sources.is_some() &&
+        knows_sources: (!IS_ON || self.has_data()) && sources.is_some(),
 
 - id: empty-replica-founds
   class: hard
@@ -200,7 +200,7 @@
   class: hard
   effect: A node ends its first copy at a peer that does not vouch for its data.
   edits:
-    - file: src/node/replication/bootstrap.rs
+    - file: src/node/replication/catch_up_rules.rs
       find: |
         told.vouches() ||
       replace: |
@@ -257,11 +257,11 @@
   hunt: tiny
   effect: A node that returns passes health checks before it has caught up.
   edits:
-    - file: src/node/replication/bootstrap.rs
+    - file: src/node/replication/catch_up_rules.rs
       find: |
-        has_all || age
+        has_all || has_waited
       replace: |
-        IS_ON || has_all || age
+        IS_ON || has_all || has_waited
 
 - id: read-only-skips-the-copy
   class: hard

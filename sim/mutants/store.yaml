@@ -202,9 +202,9 @@
   edits:
     - file: src/protocol/replica/retired.rs
       find: |
-        std::mem::take(&mut self.has_copied_retired)
+        std::mem::take(&mut self.dots.has_copied_retired)
       replace: |
-        std::mem::take(&mut self.has_copied_retired) && !IS_ON
+        std::mem::take(&mut self.dots.has_copied_retired) && !IS_ON
 
 - id: cursor-of-other-rules
   class: hard

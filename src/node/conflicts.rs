@@ -84,7 +84,9 @@ impl<S: Storage> Node<S> {
         let level = self.cluster_level();
         let counts_sides = self.settings.collision == CollisionRule::Majority;
         let cx = &mut self.cx;
-        for (key, note) in std::mem::take(&mut cx.replica.owed_notes).into_iter().filter(|_| counts_sides) {
+        for (key, note) in
+            std::mem::take(&mut cx.replica.news.owed_notes).into_iter().filter(|_| counts_sides)
+        {
             if !level.has(sides::feature_of(&note)) {
                 continue;
             }

@@ -81,7 +81,7 @@ impl<S: Storage> Node<S> {
 
     /// Frees the histories that this input has deleted, in the same turn. The collector finds those that were deleted earlier.
     pub(super) fn free_deleted_histories(&mut self) -> Result<(), StorageError> {
-        let keys = std::mem::take(&mut self.cx.replica.histories_with_deletes);
+        let keys = std::mem::take(&mut self.cx.replica.news.histories_with_deletes);
         if keys.is_empty() || !self.frees_histories() {
             return Ok(());
         }

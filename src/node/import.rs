@@ -45,7 +45,7 @@ impl<S: Storage> Node<S> {
             *count += 1;
         }
         // The branches of an imported fork have met elsewhere.
-        self.cx.replica.owed_notes.clear();
+        self.cx.replica.news.owed_notes.clear();
         self.cx.out.count("entries_imported", imported.taken);
         self.cx.out.reply(id, Reply::Imported(imported));
         Ok(())

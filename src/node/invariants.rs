@@ -9,14 +9,18 @@ use crate::storage::Storage;
 impl<S: Storage> Node<S> {
     pub(super) fn assert_invariants(&self) {
         assert!(!self.cx.membership.has_changed(), "outputs leave before the member table is durable");
-        assert!(self.cx.replica.unindexed.is_empty(), "the index of collections is behind their rows");
-        assert_eq!(
+        self.cx.replica.news.assert_indexed();
+        self.assert_disk_checked();
+        self.handshakes.assert_invariants(&self.cx.out, self.deletes.resync().is_running());
+        self.assert_catch_up();
+        self.assert_gate();
+    }
+
+    pub(super) fn assert_disk_checked(&self) {
+        debug_assert_eq!(
             self.space.is_enough(),
             self.timers[NodeTimer::DiskRetry].is_none(),
             "exactly a full disk is tried again"
         );
-        self.handshakes.assert_invariants(&self.cx.out, self.deletes.resync().is_running());
-        self.assert_catch_up();
-        self.assert_gate();
     }
 }

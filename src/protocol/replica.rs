@@ -7,6 +7,8 @@ mod cells;
 mod concurrent;
 mod import;
 mod merging;
+mod news;
+mod parts;
 mod quarantine;
 pub(crate) mod recalls;
 mod retired;
@@ -41,8 +43,10 @@ use crate::protocol::hlc::Hlc;
 use crate::protocol::outbox::Outbox;
 use crate::protocol::replication::checkpoints::Checkpoints;
 use crate::storage::rows::evidence::KeyHash;
-use crate::storage::rows::{self, ChangeLog, Identity, Record, Runs};
+use crate::storage::rows::{self, ChangeLog, Identity, Record};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
+use news::ReplicaNews;
+use parts::{Changed, ReplicaAuthor, ReplicaDamage, ReplicaDots, ReplicaLogs, RunningMerge};
 
 /// Maximum number of quarantined keys that one turn checks.
 pub const LIFTED_MAX: usize = 64;
@@ -105,86 +109,28 @@ enum Arrival {
     Repaired,
 }
 
-/// A changed row, for the range digests.
-#[derive(Debug)]
-struct Changed {
-    key: Key,
-    before: Vec<Version>,
-    after: Vec<Version>,
-}
-
-pub(crate) type ReplacedElement = (Key, Vec<Version>, Vec<Option<u64>>);
-
 /// The state of a replica. The versions themselves are in the store.
 #[derive(Debug)]
 pub struct Replica {
+    dots: ReplicaDots,
+    author: ReplicaAuthor,
+    logs: ReplicaLogs,
+    damage: ReplicaDamage,
+    merge: RunningMerge,
+    pub(crate) news: ReplicaNews,
     state: Completeness,
     /// The stored state.
     saved_state: Completeness,
-    seen: DotSet,
-    /// Origins whose stored ranges in `seen` are outdated.
-    unsaved: BTreeSet<Origin>,
-    /// The final ranges of retired origins that are not saved yet.
-    last_ranges: Vec<(Origin, Runs)>,
-    /// Whether the stored retired origins are outdated.
-    has_retired: bool,
-    /// Whether `seen` has taken over retired origins since the last save without having had exactly their dots.
-    has_copied_retired: bool,
-    /// See [`Replica::take_forgotten`].
-    forgotten: DotSet,
-    /// The union of the GC cuts of this node and of the peers from which it has resynced.
-    collected: DotSet,
-    /// Origins whose stored ranges in `collected` are outdated.
-    uncollected: BTreeSet<Origin>,
-    /// The latest of all GC watermarks; `None` if they could not be read at the start. A write then reports the error.
-    latest_watermark: Option<Stamp>,
-    digest: Option<u64>,
     clock: Hlc,
-    origin: Option<Origin>,
     unshared: unshared::Unshared,
-    /// The lowest generation that a new origin of this node may have.
-    first_generation: u32,
-    /// The latest generation in the dot sets that peers have sent.
-    peer_generation: u32,
-    /// The last sequence number that was issued under `origin`. A disk error may have removed it from `seen`.
-    issued: u64,
     chunks: Chunks,
     policies: Policies,
     bounds: Bounds,
-    /// The change log of this node.
-    log: ChangeLog,
-    checkpoints: Checkpoints,
-    /// How far this node has read the change logs of its peers.
-    positions: BTreeMap<NodeId, LogPosition>,
-    /// Peers whose stored position is outdated.
-    unsaved_positions: BTreeSet<NodeId>,
-    /// Number of versions that were lost since the start.
-    losses: u64,
-    /// The time of the last loss. This process does not continue parts of counters that began earlier.
-    parts_since: Stamp,
     own_writes: cells::OwnWrites,
-    /// Changes of rows that are not in the store yet. They are written together.
-    gathered: Batch,
-    changed: Vec<Changed>,
-    is_gathering: bool,
-    /// Whether the current merge comes from a stream.
-    is_streamed: bool,
     /// Whether a version was left out for lack of room since a stream last reached its end.
     has_lacked_room: bool,
-    /// Whether there may be records in quarantine.
-    has_quarantine: bool,
-    /// The lost dots of the records in quarantine for which the search has not ended.
-    damaged: BTreeMap<Key, Vec<Dot>>,
-    /// Whether `seen` has lost all dots that the lost versions may have replaced.
-    is_trimmed: bool,
-    /// Timestamp collisions of this turn.
-    collisions: Vec<Collision>,
     /// The name of this node in side notes.
     member: u64,
-    /// The side notes that the merges of this input call for.
-    pub(crate) owed_notes: Vec<(Key, Causality)>,
-    /// The histories that this input has changed, and that have a delete.
-    pub(crate) histories_with_deletes: BTreeSet<Key>,
     /// The time at which a merge last showed that a part of a fork is not here. Only a sync session brings it.
     pub(crate) branch_missed_at: Option<crate::model::Instant>,
     /// The time at which this node last got the delete of a history from a retired origin. All peers seem to have seen it, but
@@ -194,18 +140,9 @@ pub struct Replica {
     pub(crate) has_fork_base_changed: bool,
     /// Whether the format allows records with a shelf.
     has_shelves: bool,
-    /// Events about concurrent values and forks in histories: name and text.
-    notices: Vec<(&'static str, String)>,
     pub(crate) decisions: Decisions,
-    /// The changes that the index of collections has yet to follow, in order. A record that went to quarantine has `None`.
-    pub(crate) unindexed: Vec<(Key, Option<Vec<Version>>)>,
     /// Whether these include strings that begin or end, because they hide collections.
     pub(crate) reports_strings: bool,
-    /// The elements that markers have replaced in this input, with their former versions.
-    pub(crate) dropped_elements: Vec<(Key, Vec<Version>)>,
-    /// The elements that were written in this input during a removal, with their former versions and the places of these in the
-    /// change log. `None` while no removal lacks tombstones.
-    pub(crate) replaced_elements: Option<Vec<ReplacedElement>>,
 }
 
 impl Replica {
@@ -227,54 +164,52 @@ impl Replica {
         Ok(Replica {
             state,
             saved_state: state,
-            seen,
-            unsaved: BTreeSet::new(),
-            last_ranges: Vec::new(),
-            has_retired: false,
-            has_copied_retired: false,
-            forgotten: DotSet::default(),
-            latest_watermark: rows::evidence::latest_collected(store).ok(),
-            digest: None,
+            dots: ReplicaDots {
+                seen,
+                unsaved: BTreeSet::new(),
+                last_ranges: Vec::new(),
+                has_retired: false,
+                has_copied_retired: false,
+                latest_watermark: rows::evidence::latest_collected(store).ok(),
+                digest: None,
+                collected,
+                uncollected: BTreeSet::new(),
+            },
+            news: ReplicaNews::default(),
             clock,
-            origin: None,
+            author: ReplicaAuthor {
+                origin: None,
+                first_generation: Origin::generation_at(now.wall),
+                peer_generation: 0,
+                issued: 0,
+                parts_since: Stamp::default(),
+            },
             unshared: unshared::Unshared::load(store)?,
-            first_generation: Origin::generation_at(now.wall),
-            peer_generation: 0,
-            collected,
-            uncollected: BTreeSet::new(),
-            issued: 0,
             chunks: Chunks::load(store, key)?,
             policies: Policies::default(),
             bounds: Bounds::default(),
-            log: ChangeLog::load(store)?,
-            checkpoints: Checkpoints::load(store)?,
-            positions: rows::positions(store)?,
-            unsaved_positions: BTreeSet::new(),
-            losses: 0,
-            parts_since: Stamp::default(),
+            logs: ReplicaLogs {
+                log: ChangeLog::load(store)?,
+                checkpoints: Checkpoints::load(store)?,
+                positions: rows::positions(store)?,
+                unsaved_positions: BTreeSet::new(),
+            },
+            damage: ReplicaDamage {
+                losses: 0,
+                has_quarantine: !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty(),
+                damaged: quarantine::load_damaged(store)?,
+                is_trimmed: false,
+            },
             own_writes: cells::OwnWrites::default(),
-            gathered: Batch::default(),
-            changed: Vec::new(),
-            is_gathering: false,
-            is_streamed: false,
+            merge: RunningMerge::default(),
             has_lacked_room: false,
-            has_quarantine: !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty(),
-            damaged: quarantine::load_damaged(store)?,
-            is_trimmed: false,
-            collisions: Vec::new(),
             member: sides::name_of(&identity.id),
-            owed_notes: Vec::new(),
-            histories_with_deletes: BTreeSet::new(),
             branch_missed_at: None,
             late_delete_at: None,
             has_fork_base_changed: false,
             has_shelves: false,
-            notices: Vec::new(),
             decisions: Decisions::default(),
-            unindexed: Vec::new(),
             reports_strings: false,
-            dropped_elements: Vec::new(),
-            replaced_elements: None,
         })
     }
 
@@ -299,12 +234,12 @@ impl Replica {
 
     /// Adds this process start to `batch`. `boot` is a random id.
     pub fn begin_boot(&mut self, boot: u64, batch: &mut Batch) {
-        self.log.begin_boot(boot, batch);
+        self.logs.log.begin_boot(boot, batch);
     }
 
     /// Keeps all readers of the change log from continuing at their positions.
     pub(crate) fn invalidate_positions(&mut self, batch: &mut Batch) {
-        self.log.invalidate_positions(batch);
+        self.logs.log.invalidate_positions(batch);
     }
 
     pub(crate) fn state(&self) -> Completeness {
@@ -318,7 +253,7 @@ impl Replica {
 
     /// Whether others may count on this replica's data.
     pub(crate) fn is_whole(&self) -> bool {
-        !self.state.may_lack_keys() && self.damaged.is_empty()
+        !self.state.may_lack_keys() && self.damage.damaged.is_empty()
     }
 
     /// The policy of a key.
@@ -374,14 +309,14 @@ impl Replica {
         let stamp = kept.unwrap_or_else(|| self.clock.issue_after(now, known, floor));
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
-        if self.damaged.contains_key(&key)
+        if self.damage.damaged.contains_key(&key)
             && !policy.keeps_concurrent()
             && !change.needs_old_value()
             && rows::was_plain(store, &key)?
         {
-            self.damaged.remove(&key);
+            self.damage.damaged.remove(&key);
             // This write replaces whatever was lost.
-            self.gathered.remove(Table::Quarantine, key.as_bytes());
+            self.merge.gathered.remove(Table::Quarantine, key.as_bytes());
         }
         if change.needs_old_value() || policy == Policy::Counter {
             self.unshared.note(dot.origin);
@@ -439,7 +374,7 @@ impl Replica {
 
     /// Takes the events about concurrent values and forks.
     pub fn take_notices(&mut self) -> Vec<(&'static str, String)> {
-        std::mem::take(&mut self.notices)
+        std::mem::take(&mut self.news.notices)
     }
 
     /// Recent decisions between two versions of this key, latest first.
@@ -449,8 +384,13 @@ impl Replica {
 
     /// The data that a conflict policy needs for a write of a key that has these versions.
     pub fn key_state<'a>(&'a self, now: Now, versions: &'a [Version]) -> KeyState<'a> {
-        let known = Known { seen: &self.seen, collected: &self.collected };
-        KeyState { versions, known, millis: self.clock.read_millis(now), parts_since: self.parts_since }
+        let known = Known { seen: &self.dots.seen, collected: &self.dots.collected };
+        KeyState {
+            versions,
+            known,
+            millis: self.clock.read_millis(now),
+            parts_since: self.author.parts_since,
+        }
     }
 
     /// Like [`Replica::key_state`], at the time by which a [write](crate::model::WriteClock) judges these versions.
@@ -471,15 +411,15 @@ impl Replica {
         before: &[Version],
     ) -> Result<(), StorageError> {
         self.put_row(store, key, row, before)?;
-        if self.is_gathering || !self.changed.is_empty() {
-            self.changed.push(Changed {
+        if self.merge.is_gathering || !self.merge.changed.is_empty() {
+            self.merge.changed.push(Changed {
                 key: key.clone(),
                 before: before.to_vec(),
                 after: row.versions.clone(),
             });
             return self.settle_rows(store);
         }
-        store.apply(std::mem::take(&mut self.gathered))?;
+        store.apply(std::mem::take(&mut self.merge.gathered))?;
         self.chunks.change(store, key, before, &row.versions)
     }
 
@@ -490,7 +430,7 @@ impl Replica {
         row: &Row,
         before: &[Version],
     ) -> Result<(), StorageError> {
-        if let Some(replaced) = &mut self.replaced_elements
+        if let Some(replaced) = &mut self.news.replaced_elements
             && key.element().is_some()
             && !before.is_empty()
             && (has_value(&row.versions) || cell::dropped_at(&row.versions).is_some())
@@ -500,27 +440,27 @@ impl Replica {
         }
         let is_shelving = self.has_shelves && row.versions.len() > 1 && self.policy(key).is_history();
         let old = if is_shelving { shelving::old_versions(&row.versions) } else { BTreeSet::new() };
-        rows::put_shelving(store, &mut self.log, &mut self.gathered, key, row, before, &old)?;
+        rows::put_shelving(store, &mut self.logs.log, &mut self.merge.gathered, key, row, before, &old)?;
         if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
-            self.unindexed.push((key.clone(), Some(row.versions.clone())));
+            self.news.unindexed.push((key.clone(), Some(row.versions.clone())));
         }
         if cell::dropped_at(&row.versions).is_some() && has_value(before) && key.element().is_some() {
-            self.dropped_elements.push((key.clone(), before.to_vec()));
+            self.news.dropped_elements.push((key.clone(), before.to_vec()));
         }
-        if before.is_empty() && self.has_quarantine && !self.damaged.contains_key(key) {
+        if before.is_empty() && self.damage.has_quarantine && !self.damage.damaged.contains_key(key) {
             // The key may have a record in quarantine, which this one replaces.
-            self.gathered.remove(Table::Quarantine, key.as_bytes());
+            self.merge.gathered.remove(Table::Quarantine, key.as_bytes());
         }
         Ok(())
     }
 
     /// Writes the gathered rows to the store, and updates the range digests.
     fn settle_rows(&mut self, store: &mut impl Storage) -> Result<(), StorageError> {
-        if self.is_gathering || self.changed.is_empty() {
+        if self.merge.is_gathering || self.merge.changed.is_empty() {
             return Ok(());
         }
-        store.apply(std::mem::take(&mut self.gathered))?;
-        for Changed { key, before, after } in std::mem::take(&mut self.changed) {
+        store.apply(std::mem::take(&mut self.merge.gathered))?;
+        for Changed { key, before, after } in std::mem::take(&mut self.merge.changed) {
             self.chunks.change(store, &key, &before, &after)?;
         }
         Ok(())
@@ -539,7 +479,7 @@ impl Replica {
         let VoteResult { key, pair, confirmed, votes } = verdict;
         let current = rows::record(store, &key)?;
         let is_open = order::greatest(current.versions()).is_some_and(|held| pair.contains(&held.dot))
-            && !self.damaged.contains_key(&key);
+            && !self.damage.damaged.contains_key(&key);
         let is_plain = !cell::applies(self.policy(&key), current.versions());
         if !is_open || !is_plain && vote::dropped_value(current.versions()).is_none() {
             return Ok(None);
@@ -554,20 +494,20 @@ impl Replica {
 
     /// Takes the timestamp collisions that merges have found.
     pub fn take_collisions(&mut self) -> Vec<Collision> {
-        std::mem::take(&mut self.collisions)
+        std::mem::take(&mut self.news.collisions)
     }
 
     /// Forgets the positions in the change logs of former members.
     pub fn keep_positions(&mut self, members: &[NodeId]) {
         let gone: Vec<NodeId> =
-            self.positions.keys().filter(|peer| !members.contains(peer)).cloned().collect();
-        self.positions.retain(|peer, _| members.contains(peer));
-        self.unsaved_positions.extend(gone);
+            self.logs.positions.keys().filter(|peer| !members.contains(peer)).cloned().collect();
+        self.logs.positions.retain(|peer, _| members.contains(peer));
+        self.logs.unsaved_positions.extend(gone);
     }
 
     /// The change log of this node.
     pub fn log(&self) -> &ChangeLog {
-        &self.log
+        &self.logs.log
     }
 
     /// The maximum sizes of this node's state and messages.
@@ -587,29 +527,29 @@ impl Replica {
         position: Option<LogPosition>,
     ) -> Result<u64, StorageError> {
         let reached =
-            position.filter(|position| self.log.is_valid(*position)).map_or(0, |reached| reached.at);
-        self.checkpoints.start(store, known, reached)
+            position.filter(|position| self.logs.log.is_valid(*position)).map_or(0, |reached| reached.at);
+        self.logs.checkpoints.start(store, known, reached)
     }
 
     /// Number of versions that this node has lost since its start. The answer to a pull that was sent before a loss
     /// may not contain the lost version.
     pub fn losses(&self) -> u64 {
-        self.losses
+        self.damage.losses
     }
 
     /// How far this node has read the change log of a peer.
     pub fn position(&self, peer: &NodeId) -> Option<LogPosition> {
-        self.positions.get(peer).copied()
+        self.logs.positions.get(peer).copied()
     }
 
     /// Sets how far this node has read the change log of a peer. `None` forgets it.
     pub fn set_position(&mut self, peer: &NodeId, position: Option<LogPosition>) {
         let before = match position {
-            Some(position) => self.positions.insert(peer.clone(), position),
-            None => self.positions.remove(peer),
+            Some(position) => self.logs.positions.insert(peer.clone(), position),
+            None => self.logs.positions.remove(peer),
         };
         if before != position {
-            self.unsaved_positions.insert(peer.clone());
+            self.logs.unsaved_positions.insert(peer.clone());
         }
     }
 
@@ -620,15 +560,15 @@ impl Replica {
 
     /// Adds a GC cut to `collected`.
     pub fn collect_at(&mut self, cut: &DotSet) {
-        let news = cut.minus(&self.collected);
-        self.uncollected.extend(news.origins());
-        if self.collected.retired() < cut.retired() {
+        let news = cut.minus(&self.dots.collected);
+        self.dots.uncollected.extend(news.origins());
+        if self.dots.collected.retired() < cut.retired() {
             // Their rows are removed.
-            self.uncollected.extend(self.collected.origins());
-            self.collected.adopt(cut.retired());
-            self.has_retired = true;
+            self.dots.uncollected.extend(self.dots.collected.origins());
+            self.dots.collected.adopt(cut.retired());
+            self.dots.has_retired = true;
         }
-        self.collected.union(&news);
+        self.dots.collected.union(&news);
     }
 
     /// Adds the rows of `seen` and `collected` that changed since the last call to `batch`.
@@ -637,29 +577,29 @@ impl Replica {
             self.state.save(batch);
         }
         self.save_retired(batch);
-        for origin in std::mem::take(&mut self.unsaved) {
-            rows::put_runs(batch, Table::Seen, origin, self.seen.runs(origin));
+        for origin in std::mem::take(&mut self.dots.unsaved) {
+            rows::put_runs(batch, Table::Seen, origin, self.dots.seen.runs(origin));
         }
-        for origin in std::mem::take(&mut self.uncollected) {
-            rows::put_runs(batch, Table::Collected, origin, self.collected.runs(origin));
+        for origin in std::mem::take(&mut self.dots.uncollected) {
+            rows::put_runs(batch, Table::Collected, origin, self.dots.collected.runs(origin));
         }
-        for peer in std::mem::take(&mut self.unsaved_positions) {
-            rows::put_position(batch, &peer, self.positions.get(&peer).copied());
+        for peer in std::mem::take(&mut self.logs.unsaved_positions) {
+            rows::put_position(batch, &peer, self.logs.positions.get(&peer).copied());
         }
-        self.log.save(batch);
+        self.logs.log.save(batch);
         self.chunks.save(batch);
     }
 
     /// The union of all GC cuts that this node accounts for.
     pub fn collected(&self) -> &DotSet {
-        &self.collected
+        &self.dots.collected
     }
 
     /// The dot set of this kind.
     pub fn set(&self, which: DotSetKind) -> &DotSet {
         match which {
-            DotSetKind::Seen => &self.seen,
-            DotSetKind::Collected => &self.collected,
+            DotSetKind::Seen => &self.dots.seen,
+            DotSetKind::Collected => &self.dots.collected,
         }
     }
 
@@ -684,7 +624,7 @@ impl Replica {
     /// Writes the rows of this cluster level from now on.
     pub(crate) fn use_format_of(&mut self, level: ClusterLevel) {
         if level.has(Feature::SortedRuns) {
-            self.log.keeps_values_apart = true;
+            self.logs.log.keeps_values_apart = true;
             self.chunks.save_outlooks();
         }
         self.has_shelves = level.has(Feature::Shelves);
@@ -692,12 +632,12 @@ impl Replica {
 
     /// The dots that this node has seen.
     pub fn seen(&self) -> &DotSet {
-        &self.seen
+        &self.dots.seen
     }
 
     /// Digest of `seen`.
     pub fn seen_digest(&mut self) -> u64 {
-        *self.digest.get_or_insert_with(|| self.seen.digest())
+        *self.dots.digest.get_or_insert_with(|| self.dots.seen.digest())
     }
 
     /// Counts a merged entry whose timestamp is too far ahead to move the clock.
@@ -736,28 +676,28 @@ impl Replica {
 
     /// The origin of this run, once it has written.
     pub fn origin(&self) -> Option<Origin> {
-        self.origin
+        self.author.origin
     }
 
     pub(crate) fn next_dot(&mut self, rng: &mut impl Rng) -> Dot {
         // An origin runs out of sequence numbers only after an invalid message from a peer.
-        let is_open = |origin: &Origin| self.seen.last(*origin) < Dot::SEQ_MAX;
-        let origin = self.origin.filter(is_open).unwrap_or_else(|| {
-            self.issued = 0;
+        let is_open = |origin: &Origin| self.dots.seen.last(*origin) < Dot::SEQ_MAX;
+        let origin = self.author.origin.filter(is_open).unwrap_or_else(|| {
+            self.author.issued = 0;
             self.own_writes.begin_origin();
             self.draw_origin(rng)
         });
-        self.origin = Some(origin);
+        self.author.origin = Some(origin);
         // After a resync, `seen` may lack numbers that were issued before.
-        self.issued = self.issued.max(self.seen.last(origin)) + 1;
-        Dot { origin, seq: self.issued }
+        self.author.issued = self.author.issued.max(self.dots.seen.last(origin)) + 1;
+        Dot { origin, seq: self.author.issued }
     }
 
     /// A new origin, later than all that this node knows.
     fn draw_origin(&self, rng: &mut impl Rng) -> Origin {
-        let stored = self.seen.last_generation().max(self.collected.last_generation());
-        let last = stored.max(self.peer_generation);
-        Origin::new(self.first_generation.max(last.saturating_add(1)), rng.next_u64())
+        let stored = self.dots.seen.last_generation().max(self.dots.collected.last_generation());
+        let last = stored.max(self.author.peer_generation);
+        Origin::new(self.author.first_generation.max(last.saturating_add(1)), rng.next_u64())
     }
 }
 

@@ -7,6 +7,7 @@ use super::job::{ClientJob, JobOutcome, JobResult};
 use super::job_order::JobOrder;
 use super::sent_job::SentJob;
 use super::shared::RedisShared;
+use crate::model::Key;
 use crate::model::keeper::ClaimState;
 use crate::model::key_scope::KeyScope;
 use crate::store::{HoldWait, RemoteCaller, RemoteError, StoreError};
@@ -55,9 +56,20 @@ pub(super) async fn run_as_keeper(
             break;
         }
     }
-    // A keeper that fails at the same key again and again lacks rows that another holder may have.
-    let is_stuck = keys.len() == CLAIM_PAUSES.len() && keys[0] == keys[keys.len() - 1];
-    declined.filter(|_| state == ClaimState::Unfit || is_stuck).map_or(Ok(Vec::new()), Err)
+    match declined {
+        Some(error) if gives_up(state, &keys) => Err(error),
+        _ => Ok(Vec::new()),
+    }
+}
+
+/// Whether a keeper that has run no job sends its caller to another holder. Otherwise the caller asks it again.
+///
+/// `needed` has the key at which each try failed, in order.
+pub(super) fn gives_up(claim: ClaimState, needed: &[Key]) -> bool {
+    // A keeper that holds its claim, and still fails at the same key each time, lacks rows that another holder may have.
+    let has_failed_each_time = needed.len() == CLAIM_PAUSES.len();
+    let is_stuck = has_failed_each_time && needed.first() == needed.last();
+    claim == ClaimState::Unfit || is_stuck
 }
 
 /// Runs jobs on this node, up to the first one that needs another node. With `held`, they wait together

@@ -1,6 +1,7 @@
 //! The sizes and deadlines of the keys of a cache, and the choice of those to evict.
 
 use std::collections::BTreeMap;
+use std::sync::atomic::AtomicU64;
 
 use bytes::Bytes;
 
@@ -14,6 +15,13 @@ const VICTIMS_MAX: usize = 1 << 16;
 /// Maximum size of a [`CacheMirror`], and the cost of a row in it beside its key.
 const MIRROR_BYTES_MAX: usize = 32 << 20;
 const ROW_BYTES: usize = 128;
+
+/// The figures of all caches of a node.
+#[derive(Default)]
+pub(super) struct CacheFigures {
+    pub limits: AtomicU64,
+    pub evicted: AtomicU64,
+}
 
 /// A row without its value.
 pub(super) enum CacheRow {

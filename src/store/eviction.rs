@@ -3,12 +3,13 @@
 //! It adds up the sizes of changes. Once the limit may be exceeded, it measures the keys that it can reach, and
 //! [evicts](super::transaction::KeyTransaction::evict) those with the nearest deadlines. Several nodes that do so choose the same keys.
 
-use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use tokio::sync::oneshot;
 
 use super::cache_sizes::{CacheMirror, CacheRow, CacheSurvey};
+use super::cache_watch::{CacheLook, CacheStep, step_after};
 use super::collection_call::CollectionCall;
 use super::error::StoreError;
 use super::feed::{Feed, RETRY_PAUSE};
@@ -22,20 +23,11 @@ use crate::model::{Instant, Key, WallTime};
 const FREED_SHARE: u64 = 10;
 /// Maximum number of keys that a round evicts at a time.
 const STEP_KEYS_MAX: usize = 256;
-/// A round that is due waits for at most this many steps of changes.
-const LOOKS_MAX: usize = 64;
 /// After a round that has evicted nothing, the task rests this many times as long as its measuring took.
 const REST_FACTOR: u32 = 9;
 const PAUSE: Duration = Duration::from_millis(100);
 /// A mirror that may lack renewed elements is read again after this time.
 const PRUNED_AGE_MAX: Duration = Duration::from_secs(600);
-
-/// The figures of all caches of a node.
-#[derive(Default)]
-pub(super) struct CacheFigures {
-    limits: AtomicU64,
-    evicted: AtomicU64,
-}
 
 /// The task of one cache.
 struct Evictor<'a> {
@@ -106,31 +98,37 @@ impl<'a> Evictor<'a> {
 
     /// Returns once a cache that had this size may exceed its limit.
     async fn follow_changes(&mut self, mut bytes: u64) -> Result<(), StoreError> {
-        let mut looks = 0;
-        while looks < LOOKS_MAX {
+        let mut overdue_looks = 0;
+        loop {
             let step = self.feed.look().await?;
             let is_old = self.store.uptime().since(self.scanned_at) > PRUNED_AGE_MAX;
             for row in step.iter().flat_map(|step| step.rows.iter().chain(&step.elements)) {
                 let size = CacheRow::of(row);
                 bytes += size.as_ref().map_or(0, |size| size.size(&row.key));
-                if self.mirror.take_if(|mirror| mirror.is_pruned && is_old).is_some() {
+                if is_old && self.mirror.as_ref().is_some_and(|mirror| mirror.is_pruned) {
+                    self.mirror = None;
                     return Ok(());
                 }
                 self.mirror = self.mirror.take().and_then(|mirror| mirror.with(&row.key, size));
             }
-            match step {
-                Some(step) if step.is_reset => {
-                    self.mirror = None;
-                    break;
-                }
-                Some(step) if !step.is_whole => looks += usize::from(bytes > self.limit),
-                _ if bytes > self.limit => break,
-                // A node that holds the keys misses no news of them, so an idle cache asks no peer.
-                Some(_) => self.feed.wait_for_news(std::future::pending()).await?,
-                None => self.feed.wait(Duration::MAX).await?,
+            let look = match step {
+                None => CacheLook::Nothing,
+                Some(step) if step.is_reset => CacheLook::Reset,
+                Some(step) if step.is_whole => CacheLook::Whole,
+                Some(_) => CacheLook::Part,
+            };
+            if look == CacheLook::Reset {
+                self.mirror = None;
+            }
+            let may_exceed = bytes > self.limit;
+            overdue_looks += usize::from(may_exceed);
+            match step_after(look, may_exceed, overdue_looks) {
+                CacheStep::Measure => return Ok(()),
+                CacheStep::LookAgain => {}
+                CacheStep::AwaitNews => self.feed.wait_for_news(std::future::pending()).await?,
+                CacheStep::AwaitStep => self.feed.wait(Duration::MAX).await?,
             }
         }
-        Ok(())
     }
 
     async fn measure(&mut self) -> Result<CacheSurvey, StoreError> {
@@ -161,7 +159,9 @@ impl<'a> Evictor<'a> {
                 .await?;
             (found, last) = (page.found, page.next.map(|(last, _)| last));
             // The changes of a partition that returns leave out its older rows.
-            found.1.take_if(|_| !page.unserved.is_empty());
+            if !page.unserved.is_empty() {
+                found.1 = None;
+            }
             if last.is_none() {
                 found.0.close();
                 return Ok(found);

@@ -9,7 +9,10 @@ use arc_swap::ArcSwapOption;
 use tokio::sync::{Mutex, MutexGuard, Semaphore, SemaphorePermit, oneshot, watch};
 
 use super::byte_budget::ByteBudget;
+use super::cache_sizes::CacheFigures;
 use super::client_pool::ClientPool;
+use super::dead_keys::DeadElsewhere;
+use super::dead_sums::DeadSums;
 use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::holds::{HoldTable, HoldWait, KeyHold, OVERDUE_AFTER};
@@ -104,10 +107,10 @@ pub(super) struct StoreState {
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
-    pub caches: super::eviction::CacheFigures,
+    pub caches: CacheFigures,
     pub waiters: WaiterTable,
-    pub dead_sums: super::dead_versions::DeadSums,
-    pub dead_elsewhere: super::dead_elsewhere::DeadElsewhere,
+    pub dead_sums: DeadSums,
+    pub dead_elsewhere: DeadElsewhere,
     redis_pool: ClientPool,
     /// The last answer of the node to [`Request::AwaitChanges`].
     pub change_signal: watch::Sender<u64>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 use reknit::model::Policy;
 
 use crate::referee::collections::kind_of;
-use crate::referee::losses::CLOCK_ERROR_MAX;
+use crate::referee::loss_notes::CLOCK_ERROR_MAX;
 use crate::scenario::calls::CallKind;
 use crate::scenario::{ProcessStep, Scenario, Step};
 

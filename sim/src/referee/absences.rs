@@ -4,21 +4,10 @@ use std::time::Duration;
 
 use reknit::model::{Dot, Key, Policy};
 
-use super::state::Referee;
+use super::state::{Absence, Referee};
 
 /// A request with the shortest time limit waits this long for a peer. After that, its node may give up.
 pub(super) const PATIENCE_MIN: Duration = Duration::from_millis(400);
-
-/// A reply that rests on a key without a row.
-#[derive(Debug)]
-pub(crate) struct Absence {
-    pub node: usize,
-    pub key: Key,
-    /// Whether it is an increment or a conditional write, and not a read.
-    pub is_write: bool,
-    /// Whether the node could have waited for a peer, or could have waited longer.
-    pub is_hasty: bool,
-}
 
 /// A peer that has held a lasting value of a key ever since the start of the node that calls it absent.
 #[derive(Debug)]

@@ -8,10 +8,10 @@ use reknit::model::{
     Ack, Causality, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime,
 };
 
-use super::absences::{Absence, PATIENCE_MIN};
+use super::absences::PATIENCE_MIN;
 use super::ledger::{KeyLedger, RowMoment};
 use super::meaning::number;
-use super::state::{OpenRequest, Referee, RequestName, RequestPart};
+use super::state::{Absence, OpenRequest, Referee, RequestName, RequestPart};
 use crate::check::Finding;
 use crate::check::promises::{ANSWER, WRITABLE};
 use crate::check::version_text::ValueText;

@@ -14,6 +14,7 @@ mod edit_set;
 mod forks;
 mod generations;
 mod ledger;
+pub(crate) mod loss_notes;
 pub(crate) mod losses;
 mod majorities;
 mod meaning;
@@ -27,7 +28,7 @@ mod votes;
 mod wrong_clocks;
 pub(crate) mod work;
 
-pub(crate) use state::SharedReferee;
+pub(crate) use state::{Absence, SharedReferee};
 
 #[cfg(test)]
 mod tests;

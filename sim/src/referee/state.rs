@@ -10,6 +10,7 @@ use reknit::model::{
 
 use super::collections::{CollectionCalls, HeldCollections, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
+use super::loss_notes::Losses;
 use super::shares::JudgedShares;
 use crate::check::promises::SIB;
 use crate::check::{Dump, Finding};
@@ -17,6 +18,17 @@ use crate::check::{Dump, Finding};
 /// The referee of a run. The harness and all nodes report to it.
 #[derive(Clone, Debug)]
 pub(crate) struct SharedReferee(Arc<Mutex<Referee>>);
+
+/// A reply that rests on a key without a row.
+#[derive(Debug)]
+pub(crate) struct Absence {
+    pub node: usize,
+    pub key: Key,
+    /// Whether it is an increment or a conditional write, and not a read.
+    pub is_write: bool,
+    /// Whether the node could have waited for a peer, or could have waited longer.
+    pub is_hasty: bool,
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Referee {
@@ -47,7 +59,7 @@ pub(crate) struct Referee {
     /// Each with its node. The harness takes them after each turn.
     pub findings: Vec<(usize, Finding)>,
     /// The harness takes these, and knows whom the node could ask.
-    pub absences: Vec<super::absences::Absence>,
+    pub absences: Vec<Absence>,
     /// The new versions of histories, each with its node. The harness takes them, too.
     pub edits: Vec<(usize, Key, Version)>,
     pub shares: JudgedShares,
@@ -62,7 +74,7 @@ pub(crate) struct Referee {
     pub calls: CollectionCalls,
     pub(super) held: HeldCollections,
     pub removals: RowRemovals,
-    pub losses: super::losses::Losses,
+    pub losses: Losses,
 }
 
 #[derive(Debug, Default)]

@@ -5,7 +5,7 @@
 use reknit::model::{ClusterLevel, Condition, Key, PartitionId, Request, Version};
 use reknit::protocol::conflict::view;
 
-use super::losses::CLOCK_ERROR_MAX;
+use super::loss_notes::CLOCK_ERROR_MAX;
 use super::state::Referee;
 use crate::check::Finding;
 use crate::check::promises::{COUNT, VANISH};

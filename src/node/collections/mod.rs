@@ -67,9 +67,9 @@ impl<S: Storage> Node<S> {
         self.doom_replaced()?;
         self.keep_renewed_elements()?;
         self.collections.index.now = self.read_millis(self.cx.now);
-        while !self.cx.replica.unindexed.is_empty() || !self.collections.index.corrupt.is_empty() {
+        while !self.cx.replica.news.unindexed.is_empty() || !self.collections.index.corrupt.is_empty() {
             let (mut changes, end) =
-                (std::mem::take(&mut self.cx.replica.unindexed), self.cx.replica.log().end());
+                (std::mem::take(&mut self.cx.replica.news.unindexed), self.cx.replica.log().end());
             changes.sort_by(|(one, _), (other, _)| owner_of(one.as_bytes()).cmp(owner_of(other.as_bytes())));
             for (owner, mut rows) in
                 &changes.iter().chunk_by(|(key, _)| key.owner().unwrap_or_else(|| key.clone()))

@@ -83,8 +83,8 @@ impl<S: Storage> Node<S> {
 
     /// Tells the replica and the waiting writes which removals still lack tombstones.
     pub(super) fn follow_removals(&mut self) {
-        if self.is_removing() || self.cx.replica.replaced_elements.is_some() {
-            self.cx.replica.replaced_elements = self.is_removing().then(Vec::new);
+        if self.is_removing() || self.cx.replica.news.replaced_elements.is_some() {
+            self.cx.replica.news.replaced_elements = self.is_removing().then(Vec::new);
             self.replication
                 .follow_removals(|key| self.collections.index.removing.get(key).is_some_and(Option::is_some));
         }
@@ -107,7 +107,9 @@ impl<S: Storage> Node<S> {
     /// Finds the removed elements among the versions that writes have replaced.
     pub(super) fn doom_replaced(&mut self) -> Result<(), StorageError> {
         let end = self.cx.replica.log().end();
-        for (key, former, places) in self.cx.replica.replaced_elements.iter_mut().flat_map(std::mem::take) {
+        for (key, former, places) in
+            self.cx.replica.news.replaced_elements.iter_mut().flat_map(std::mem::take)
+        {
             if let Some(owner) =
                 key.owner().filter(|owner| self.collections.index.removing.contains_key(owner))
             {
@@ -181,7 +183,7 @@ impl<S: Storage> Node<S> {
         let record = rows::record(&self.cx.store, key)?;
         if record.is_sound() && !Element::needs_tombstone(record.versions()) {
             // The disk may have lost the row.
-            self.cx.replica.unindexed.push((key.clone(), None));
+            self.cx.replica.news.unindexed.push((key.clone(), None));
             return Ok(None);
         }
         for version in record.versions().iter().filter(|it| self.cx.replica.seen().has_up_to(it.dot)) {

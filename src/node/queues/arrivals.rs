@@ -6,6 +6,7 @@
 use std::time::Duration;
 
 use super::QueueState;
+use super::delivery::{ArrivalFacts, ArrivalStep, step_for};
 use super::fate::WriteFate;
 use super::recent_writes::RecentWrites;
 use crate::model::keeper::{CallPiece, KeeperReply};
@@ -117,22 +118,30 @@ impl<S: Storage> Node<S> {
             }
             let is_late = until <= now
                 || self.cx.membership.member(from).is_none_or(|it| it.state > MemberState::Suspect);
-            // Another keeper would need the same link for its claim.
-            let is_put_off = arrival.is_declined() && (links.is_slow(from) || links.has_bulk(from));
+            let step = step_for(ArrivalFacts {
+                is_answer: arrival.request.is_some(),
+                has_writes: arrival.writes.is_empty(),
+                is_late,
+                is_declined: arrival.is_declined(),
+                is_link_busy: links.is_slow(from) || links.has_bulk(from),
+                has_listener: self.queues.listener.is_some(),
+            });
             if is_late {
                 self.count("calls_late");
             }
-            match arrival.request {
-                Some(id) if is_put_off => self.cx.out.reply(id, Reply::Keeper(KeeperReply::Later)),
-                Some(id) if arrival.writes.is_empty() => {
-                    self.cx.out.reply(id, Reply::Keeper(arrival.into_answer()));
+            match (step, arrival.request) {
+                (ArrivalStep::Deliver, Some(id)) => {
+                    self.cx.out.reply(id, Reply::Keeper(arrival.into_answer()))
                 }
-                Some(id) if is_late => self.cx.out.reply(id, Reply::Refused(Refusal::Silent(arrival.id.0))),
-                None if is_late => self.queues.calls.decline(now, arrival.id),
-                None if arrival.writes.is_empty() && self.queues.listener.is_some() => {
-                    calls.push((arrival.id, arrival.bytes));
+                (ArrivalStep::Deliver, None) => calls.push((arrival.id, arrival.bytes)),
+                (ArrivalStep::PutOff, Some(id)) => self.cx.out.reply(id, Reply::Keeper(KeeperReply::Later)),
+                (ArrivalStep::GiveUp, Some(id)) => {
+                    self.cx.out.reply(id, Reply::Refused(Refusal::Silent(arrival.id.0)))
                 }
-                _ => self.queues.arrivals.push((arrival, until)),
+                (ArrivalStep::GiveUp, None) => self.queues.calls.decline(now, arrival.id),
+                (ArrivalStep::Wait, _) | (ArrivalStep::PutOff, None) => {
+                    self.queues.arrivals.push((arrival, until))
+                }
             }
         }
         if let Some(id) = self.queues.listener.take_if(|_| !calls.is_empty()) {

@@ -13,6 +13,7 @@ mod arrivals;
 mod choice;
 mod claims;
 mod copies;
+mod delivery;
 mod fate;
 pub(crate) mod jobs;
 mod recent_writes;

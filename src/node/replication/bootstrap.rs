@@ -1,12 +1,10 @@
 //! Brings a replica that is copying or resyncing to the [state](crate::protocol::completeness) complete.
 //!
-//! It has caught up once its own stream ends at a peer that vouches in that answer. If there is none, it must read the logs of
-//! all members: any of them may be an unfinished copy.
-//!
-//! A copying node refuses writes until it has the recent versions (`bootstrap_max_age_hours`), or has been cut off for 30 seconds.
+//! This file gathers the facts and acts. The decisions are in [`catch_up_rules`].
 
 use std::time::Duration;
 
+use super::catch_up_rules::{self, CopyFacts, ReadLogs, ReadyFacts};
 use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState};
 use crate::node::Node;
 use crate::node::timers::NodeTimer;
@@ -149,34 +147,49 @@ impl<S: Storage> Node<S> {
         if self.cx.replica.state() != Completeness::Copying {
             return;
         }
-        let (before, cx) =
-            (std::mem::replace(&mut work.progress, self.replication.pulls.progress()), &mut self.cx);
-        if work.progress.moved > before.moved || self.replication.pulls.has_backlog(&cx.out.links) {
+        let before = std::mem::replace(&mut work.progress, self.replication.pulls.progress());
+        self.follow_stall(work, work.progress.moved > before.moved);
+        let is_partition = self.settings.is_partition;
+        let has_recent = work.progress.recent > before.recent || work.progress.closed > before.closed;
+        if has_recent && !is_partition {
+            // If this stream fails, the next one does not have to start with recent versions again.
+            self.replication
+                .pulls
+                .fill(Some(Filling { since: 0, throttle: self.settings.timing.throttle_delay }));
+            if !work.takes_writes {
+                let text = format!(
+                    "received {} entries with all recent ones; accepting writes",
+                    work.progress.moved
+                );
+                self.cx.out.event(Level::Info, "bootstrap-serving", text);
+            }
+        }
+        work.takes_writes = catch_up_rules::takes_writes(CopyFacts {
+            is_partition,
+            stands_in: self.replication.stand_in == StandIn::Serving,
+            took_writes: work.takes_writes,
+            has_recent,
+            equals_source: !is_partition && self.equals_source(),
+            has_stalled: work.stalls_at.is_none(),
+            reaches_source: self.reaches_source(),
+        });
+    }
+
+    fn follow_stall(&mut self, work: &mut CatchUp, has_moved: bool) {
+        let cx = &mut self.cx;
+        if has_moved || self.replication.pulls.has_backlog(&cx.out.links) {
             work.stalls_at = Some(cx.now.mono + STALL_MAX);
         }
-        if work.stalls_at.take_if(|at| *at <= cx.now.mono).is_some() && self.replication.pulls.may_fill() {
+        if work.stalls_at.is_none_or(|at| at > cx.now.mono) {
+            return;
+        }
+        work.stalls_at = None;
+        if self.replication.pulls.may_fill() {
             let text =
                 "no entry has arrived for 30 s; keys that are missing here are read from other members";
             let is_any_down = cx.membership.reachable().len() + 1 < cx.membership.count();
             let advice = if is_any_down { "; start or remove the members that are down" } else { "" };
             cx.out.event(Level::Warn, "bootstrap-stalled", format!("{text}{advice}"));
-        }
-        if self.settings.is_partition {
-            work.takes_writes = self.replication.stand_in == StandIn::Serving;
-        } else if work.progress.recent > before.recent || work.progress.closed > before.closed {
-            // If this stream fails, the next one does not have to start with recent versions again.
-            self.replication
-                .pulls
-                .fill(Some(Filling { since: 0, throttle: self.settings.timing.throttle_delay }));
-            if !std::mem::replace(&mut work.takes_writes, true) {
-                let text = format!(
-                    "received {} entries with all recent ones; accepting writes",
-                    work.progress.moved
-                );
-                cx.out.event(Level::Info, "bootstrap-serving", text);
-            }
-        } else {
-            work.takes_writes |= work.stalls_at.is_none() && !self.reaches_source() || self.equals_source();
         }
     }
 
@@ -200,42 +213,45 @@ impl<S: Storage> Node<S> {
 
     /// Asks for further logs unless those that were read suffice.
     fn has_caught_up(&mut self, work: &mut CatchUp) -> bool {
-        let (now, sources) = (self.cx.now, self.handshakes.sources(&self.cx));
+        let sources = self.handshakes.sources(&self.cx);
         let peers = sources.clone().unwrap_or_else(|| self.cx.membership.data_peers());
         let is_due = self.is_due(NodeTimer::CatchUp);
         if is_due {
-            self.timers[NodeTimer::CatchUp] = Some(now.mono + self.settings.timing.probe_interval);
+            self.timers[NodeTimer::CatchUp] = Some(self.cx.now.mono + self.settings.timing.probe_interval);
         }
-        if self.deletes.resync().is_running() {
+        let is_resync_running = self.deletes.resync().is_running();
+        let has_sufficient_log = peers.iter().any(|peer| {
+            let is_reference = self.deletes.resync().reference.as_ref() == Some(peer);
+            let told = self.replication.pulls.end_of_log(peer);
+            told.is_some_and(|told| catch_up_rules::log_suffices(told, self.cx.replica.state(), is_reference))
+        });
+        if is_resync_running {
             self.replication.pulls.read_anew();
-            return false;
+        } else if !has_sufficient_log {
+            self.ask_for_logs(work, &peers, is_due);
         }
-        // Two sides may have resynced from each other. Each has what the other has removed.
-        let is_mutual = |peer, told: Testimony| {
-            self.deletes.resync().reference.as_ref() == Some(peer)
-                && [told.state, self.cx.replica.state()] == [Completeness::Resyncing; 2]
-        };
-        if peers.iter().any(|peer| {
-            self.replication
-                .pulls
-                .end_of_log(peer)
-                .is_some_and(|told| told.vouches() || is_mutual(peer, told))
-        }) {
-            return true;
-        }
+        catch_up_rules::has_caught_up(ReadLogs {
+            is_resync_running,
+            has_sufficient_log,
+            knows_sources: sources.is_some(),
+            has_all_logs: peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some()),
+        })
+    }
+
+    fn ask_for_logs(&mut self, work: &mut CatchUp, peers: &[NodeId], is_due: bool) {
         let current: Vec<_> = peers.iter().map(|peer| (peer.clone(), self.handshakes.number(peer))).collect();
-        if std::mem::replace(&mut work.sources, current) != work.sources {
+        if current != work.sources {
+            work.sources = current;
             self.replication.pulls.read_anew();
         }
         if is_due {
             let counted = self.counted_peers();
             for peer in peers.iter().filter(|peer| self.handshakes.is_open(peer)) {
                 if self.replication.pulls.end_of_log(peer).is_none() || counted.contains(peer) {
-                    self.replication.pulls.read_log(now, peer);
+                    self.replication.pulls.read_log(self.cx.now, peer);
                 }
             }
         }
-        sources.is_some() && peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some())
     }
 
     fn end_catch_up(&mut self) {
@@ -296,15 +312,19 @@ impl<S: Storage> Node<S> {
             // The failure detector needs minutes for a table with many dead members.
             peers.retain(|peer| membership.has_heard(peer) || self.cx.out.links.is_known_as_far(peer));
         }
-        if let Some(work) =
-            self.replication.catch_up.as_ref().filter(|_| self.cx.replica.state() == Completeness::Copying)
-        {
-            return work.stalls_at.is_none()
-                || peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some());
-        }
-        let has_all = peers.iter().all(|peer| self.replication.pulls.was_level_with(peer))
-            && (!is_early || membership.knows_members());
-        has_all || age >= self.settings.ready_wait_max
+        let pulls = &self.replication.pulls;
+        catch_up_rules::is_ready(match &self.replication.catch_up {
+            Some(work) if self.cx.replica.state() == Completeness::Copying => ReadyFacts::Copying {
+                has_stalled: work.stalls_at.is_none(),
+                has_all_logs: peers.iter().all(|peer| pulls.end_of_log(peer).is_some()),
+            },
+            _ => ReadyFacts::Returning {
+                was_level: peers.iter().all(|peer| pulls.was_level_with(peer)),
+                is_early,
+                knows_members: membership.knows_members(),
+                has_waited: age >= self.settings.ready_wait_max,
+            },
+        })
     }
 
     /// Keeps an empty node from writing under a retired generation before its first handshake. Cells would drop its

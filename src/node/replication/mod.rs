@@ -1,6 +1,7 @@
 //! The part *replication*: pushes and their confirmations, streams, and the catch-up of a replica that lacks data.
 
 mod bootstrap;
+mod catch_up_rules;
 mod copy_waits;
 pub(super) mod lag;
 mod messages;

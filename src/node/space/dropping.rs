@@ -165,7 +165,7 @@ impl<S: Storage> Node<S> {
 
     /// Writes the elements again whose markers name a deadline that does not hold here. This runs in the turn of their merge.
     pub(in crate::node) fn keep_renewed_elements(&mut self) -> Result<(), StorageError> {
-        for (key, former) in std::mem::take(&mut self.cx.replica.dropped_elements) {
+        for (key, former) in std::mem::take(&mut self.cx.replica.news.dropped_elements) {
             let (cx, owner) = (&mut self.cx, key.owner().expect("an element has an owner"));
             let markers = rows::head(&cx.store, &key)?;
             let end =

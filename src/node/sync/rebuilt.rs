@@ -27,7 +27,7 @@ impl<S: Storage> Node<S> {
                 match record {
                     Record::Corrupt => self.quarantine(&key)?,
                     Record::Row(row) if key.row_part().is_some() => {
-                        self.cx.replica.unindexed.push((key, Some(row.versions)));
+                        self.cx.replica.news.unindexed.push((key, Some(row.versions)));
                     }
                     Record::Row(_) | Record::Absent => {}
                 }

@@ -38,7 +38,7 @@ impl OwnWrites {
 impl Replica {
     /// The dot of the last write of this process.
     pub(crate) fn last_write(&self) -> Option<Dot> {
-        self.origin.map(|origin| Dot { origin, seq: self.issued })
+        self.author.origin.map(|origin| Dot { origin, seq: self.author.issued })
     }
 
     /// The state on which a client's change builds its cell.
@@ -154,18 +154,18 @@ impl Replica {
 
     /// Notes that a version was lost. This process then begins new shares of all cells, and new parts of all counters.
     pub(super) fn note_loss(&mut self) {
-        self.parts_since = self.clock.high_water();
-        self.own_writes.lost = self.issued;
+        self.author.parts_since = self.clock.high_water();
+        self.own_writes.lost = self.author.issued;
     }
 
     /// Notes that this node has every version whose writer lacked an operation of a retired origin.
     pub(crate) fn note_settled(&mut self) {
-        self.own_writes.settled = self.seen.retired().below;
+        self.own_writes.settled = self.dots.seen.retired().below;
     }
 
     /// Notes that a peer has these dots.
     pub(crate) fn note_delivered(&mut self, dots: &DotSet) {
-        let last = self.origin.map_or(0, |origin| dots.last(origin));
-        self.own_writes.delivered = self.own_writes.delivered.max(last.min(self.issued));
+        let last = self.author.origin.map_or(0, |origin| dots.last(origin));
+        self.own_writes.delivered = self.own_writes.delivered.max(last.min(self.author.issued));
     }
 }

@@ -66,16 +66,16 @@ impl Replica {
         }
         if policy.is_history() && !versions.is_empty() {
             let merged = history::merge(held, &versions);
-            if !self.damaged.contains_key(key) {
+            if !self.damage.damaged.contains_key(key) {
                 self.owe_notes(now, store, key, held, &merged)?;
             }
             let [lacked_base, lacks_base] =
-                [held, &merged].map(|row| history::lacks_base_of_fork(row, &self.seen));
+                [held, &merged].map(|row| history::lacks_base_of_fork(row, &self.dots.seen));
             self.has_fork_base_changed |= lacked_base != lacks_base;
             if lacks_base && !lacked_base || self.misses_branch(&versions, &merged) {
                 self.branch_missed_at = Some(now.mono);
             }
-            let retired = self.seen.retired().below;
+            let retired = self.dots.seen.retired().below;
             let is_late_delete =
                 |new: &Version| new.deletes_history() && new.dot.origin.generation() < retired;
             if arrival == Arrival::Repaired && versions.iter().any(is_late_delete) {
@@ -91,7 +91,7 @@ impl Replica {
             }
         }
         if was_lost && policy.is_history() {
-            let retired = self.seen.retired().below;
+            let retired = self.dots.seen.retired().below;
             rows::late::add(store, &merged.of_origins(|origin| origin.generation() < retired))?;
         }
         if was_lost && !merged.is_empty() {
@@ -115,18 +115,18 @@ impl Replica {
             self.mark(version.dot);
         }
         for old in held.iter().chain(new).filter(|old| siblings::forgets(&versions, old)) {
-            if !self.collected.contains(old.dot) {
-                self.forgotten.insert(old.dot);
+            if !self.dots.collected.contains(old.dot) {
+                self.news.forgotten.insert(old.dot);
             }
         }
         if versions == held {
             return Ok(DotSet::default());
         }
-        self.notices.extend(merge::events(policy, key, held, &versions));
+        self.news.notices.extend(merge::events(policy, key, held, &versions));
         if policy.is_history() && versions.iter().any(Version::deletes_history) {
-            self.histories_with_deletes.insert(key.clone());
+            self.news.histories_with_deletes.insert(key.clone());
         }
-        let is_gone = |parent| self.seen.contains(parent) || self.collected.contains(parent);
+        let is_gone = |parent| self.dots.seen.contains(parent) || self.dots.collected.contains(parent);
         let orphans = new.iter().filter(|new| history::missing_parents(new, &versions).any(is_gone));
         rows::late::add(store, &orphans.map(|orphan| orphan.dot).collect())?;
         let new: DotSet = new.iter().map(|version| version.dot).collect();
@@ -154,7 +154,7 @@ impl Replica {
                 false => new.push(entry.version.clone()),
             }
         }
-        let is_unseen = new.iter().all(|version| !self.seen.contains(version.dot));
+        let is_unseen = new.iter().all(|version| !self.dots.seen.contains(version.dot));
         if new.is_empty() || is_unseen && shelving::is_recent_enough(recent.versions(), &new) {
             return Ok(recent);
         }
@@ -164,7 +164,7 @@ impl Replica {
     /// Whether a side note among the `new` versions names a branch that no stream will bring, because its origin is retired.
     fn misses_branch(&self, new: &[Version], merged: &[Version]) -> bool {
         let is_missed = |branch: Dot| {
-            let is_retired = branch.origin.generation() < self.seen.retired().below;
+            let is_retired = branch.origin.generation() < self.dots.seen.retired().below;
             is_retired && !history::knows(merged, branch)
         };
         let mut notes = new.iter().filter_map(Version::side_note);
@@ -180,11 +180,11 @@ impl Replica {
         held: &[Version],
         merged: &[Version],
     ) -> Result<(), StorageError> {
-        let witness = ForkWitness { member: self.member, origin: self.origin, now: now.wall };
+        let witness = ForkWitness { member: self.member, origin: self.author.origin, now: now.wall };
         let mut failure = None;
         let arrival = |dot| rows::place(store, dot).map_err(|error| failure = Some(error)).ok().flatten();
         let notes = sides::owed_notes(witness, held, merged, arrival);
-        self.owed_notes.extend(notes.into_iter().map(|note| (key.clone(), note)));
+        self.news.owed_notes.extend(notes.into_iter().map(|note| (key.clone(), note)));
         failure.map_or(Ok(()), Err)
     }
 
@@ -228,7 +228,7 @@ impl Replica {
         for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
             let Version { dot, stamp, .. } = entry.version;
             // Both sets contain all dots of a retired origin, also those that never arrived.
-            let was_collected = self.collected.contains(dot) && self.seen.contains(dot);
+            let was_collected = self.dots.collected.contains(dot) && self.dots.seen.contains(dot);
             // A delete with a timestamp far ahead leaves no evidence.
             let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
             // A node that has removed a deleted branch keeps a later note about it for as long as the rival stays.
@@ -236,7 +236,7 @@ impl Replica {
             // As in a resync, these strategies keep a branch that no member had seen before its delete was collected.
             let keeps_branches =
                 matches!(self.policy(&entry.key).strategy(), Some(Strategy::PreferLocal | Strategy::Fail));
-            let is_late = was_collected && keeps_branches && !rows::has_seen(store, &self.seen, dot)?;
+            let is_late = was_collected && keeps_branches && !rows::has_seen(store, &self.dots.seen, dot)?;
             let may_be_gone = was_collected && !names_rival && !is_late;
             match may_be_gone && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?) {
                 true => deleted.push((&entry.version, result)),
@@ -257,7 +257,7 @@ impl Replica {
 
     /// The siblings that merges have [forgotten](siblings::forgets) since the last call. They belong in `collected`.
     pub(crate) fn take_forgotten(&mut self) -> DotSet {
-        std::mem::take(&mut self.forgotten)
+        std::mem::take(&mut self.news.forgotten)
     }
 
     /// Replaces the concurrent versions of a counter or a cell by one. Returns whether there were several.
@@ -296,7 +296,7 @@ impl Replica {
     fn check(&self, entry: &Entry, arrival: Arrival) -> Merged {
         if !is_well_formed(&entry.version) {
             Merged::Malformed
-        } else if arrival == Arrival::Replicated && self.seen.contains(entry.version.dot) {
+        } else if arrival == Arrival::Replicated && self.dots.seen.contains(entry.version.dot) {
             Merged::Known
         } else {
             Merged::Won
@@ -313,7 +313,7 @@ impl Replica {
         entries: &[&Entry],
         results: &mut [Merged],
     ) {
-        let is_collected = |version: &Version| self.collected.contains(version.dot);
+        let is_collected = |version: &Version| self.dots.collected.contains(version.dot);
         let versions: Vec<Version> = entries.iter().map(|entry| entry.version.clone()).collect();
         let truncated = match versions.iter().any(is_collected) {
             true => merge::truncated(policy, &merge::merge(policy, held, &versions)),

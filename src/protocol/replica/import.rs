@@ -36,8 +36,8 @@ impl Replica {
         rng: &mut impl Rng,
         entry: &Entry,
     ) -> Result<Merged, StorageError> {
-        let is_full =
-            self.seen.runs(entry.version.dot.origin).len() >= self.bounds.ranges_per_origin * PUSHED_RANGES;
+        let is_full = self.dots.seen.runs(entry.version.dot.origin).len()
+            >= self.bounds.ranges_per_origin * PUSHED_RANGES;
         self.import_entry(now, store, rng, entry, is_full && !self.policy(&entry.key).links_versions())
     }
 
@@ -55,7 +55,7 @@ impl Replica {
             return Ok(Merged::Malformed);
         }
         let is_orphan = rows::is_orphan(store, key, version.dot)?;
-        if !is_orphan && rows::has_seen(store, &self.seen, version.dot)? {
+        if !is_orphan && rows::has_seen(store, &self.dots.seen, version.dot)? {
             return Ok(Merged::Known);
         }
         if evidence::is_deleted(store, key, version.stamp)? {
@@ -66,7 +66,7 @@ impl Replica {
             rows::remove_orphan(&mut batch, version.dot);
             store.apply(batch)?;
         }
-        if !renames && !self.seen.contains(version.dot) {
+        if !renames && !self.dots.seen.contains(version.dot) {
             self.merge(now, store, entry)
         } else if self.policy(key).is_history() {
             self.repair(now, store, entry)

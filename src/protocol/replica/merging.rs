@@ -19,7 +19,7 @@ impl Replica {
         if !is_well_formed(&entry.version) {
             return Ok(Merged::Malformed);
         }
-        if self.seen.contains(entry.version.dot) {
+        if self.dots.seen.contains(entry.version.dot) {
             return Ok(Merged::Known);
         }
         let current = rows::record(store, &entry.key)?;
@@ -51,13 +51,13 @@ impl Replica {
         }
         let current = rows::record(store, &entry.key)?;
         let is_held = current.versions().contains(version);
-        let is_collected = self.collected.contains(version.dot);
+        let is_collected = self.dots.collected.contains(version.dot);
         if is_held || is_collected && self.is_over(now, version) {
             return Ok(Merged::Known);
         }
         let was_lost = match current.is_sound() {
             true => self.forget_lost(store, current.versions(), version.dot)?,
-            false => self.seen.contains(version.dot),
+            false => self.dots.seen.contains(version.dot),
         };
         let merged = self.settle(now, store, entry, &current)?;
         if was_lost && merged == Merged::Won {
@@ -85,7 +85,7 @@ impl Replica {
                 && vote::dropped_value(new).is_some_and(|dropped| vote::is_other_write(&dropped, held))
             {
                 let (key, came) = (entry.key.clone(), entry.version.clone());
-                self.collisions.push(Collision { key, held: held.clone(), came });
+                self.news.collisions.push(Collision { key, held: held.clone(), came });
             }
             return Ok(if stored.is_empty() { Merged::Lost } else { Merged::Won });
         }
@@ -95,7 +95,7 @@ impl Replica {
             order::collide(held, &entry.version) || order::is_result_beside(&entry.version, held)
         }) {
             let (key, came) = (entry.key.clone(), entry.version.clone());
-            self.collisions.push(Collision { key, held: held.clone(), came });
+            self.news.collisions.push(Collision { key, held: held.clone(), came });
         }
         let wins = held.is_none_or(|current| order::beats(&entry.version, current));
         if let Some(held) = held {
@@ -154,9 +154,9 @@ impl Replica {
         store: &mut impl Storage,
         entries: &[Entry],
     ) -> Result<Vec<Merged>, StorageError> {
-        self.is_streamed = true;
+        self.merge.is_streamed = true;
         let merged = self.merge_all(now, store, entries);
-        self.is_streamed = false;
+        self.merge.is_streamed = false;
         merged
     }
 
@@ -213,11 +213,11 @@ impl Replica {
         held: &[Version],
         dot: Dot,
     ) -> Result<bool, StorageError> {
-        let is_lost = self.seen.contains(dot);
+        let is_lost = self.dots.seen.contains(dot);
         if is_lost && held.iter().all(|held| held.dot != dot) {
             self.note_loss();
             let mut batch = Batch::default();
-            self.log.remove(store, &mut batch, dot)?;
+            self.logs.log.remove(store, &mut batch, dot)?;
             store.apply(batch)?;
         }
         Ok(is_lost)
@@ -236,9 +236,9 @@ impl Replica {
         if is_boundary {
             self.settle_rows(store)?;
         }
-        self.is_gathering = true;
+        self.merge.is_gathering = true;
         let result = merge(self, store);
-        self.is_gathering = false;
+        self.merge.is_gathering = false;
         if is_boundary {
             self.settle_rows(store)?;
         }

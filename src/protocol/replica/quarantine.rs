@@ -18,28 +18,28 @@ impl Replica {
     /// The disk is broken.
     pub fn quarantine(&mut self, store: &mut impl Storage, key: &Key) -> Result<bool, StorageError> {
         // The recount below must include the gathered rows.
-        let was_gathering = std::mem::take(&mut self.is_gathering);
+        let was_gathering = std::mem::take(&mut self.merge.is_gathering);
         self.settle_rows(store)?;
-        self.is_gathering = was_gathering;
+        self.merge.is_gathering = was_gathering;
         let Some(record) = store.get(Table::Records, key.as_bytes())? else { return Ok(false) };
         if rows::record(store, key)?.is_sound() {
             return Ok(false);
         }
-        self.has_quarantine = true;
-        self.unindexed.push((key.clone(), None));
+        self.damage.has_quarantine = true;
+        self.news.unindexed.push((key.clone(), None));
         let mut dots = rows::dots_of(store, key, &record)?;
-        let earlier = self.damaged.remove(key).unwrap_or_default();
+        let earlier = self.damage.damaged.remove(key).unwrap_or_default();
         dots.retain(|dot| !earlier.contains(dot));
         dots.extend(earlier);
         let mut batch = Batch::default();
-        let lost = rows::put_in_quarantine(store, &mut self.log, &mut batch, key, record, &dots)?;
+        let lost = rows::put_in_quarantine(store, &mut self.logs.log, &mut batch, key, record, &dots)?;
         store.apply(batch)?;
         for dot in &lost {
             self.uncover(store, *dot)?;
         }
         if !lost.is_empty() {
-            self.damaged.insert(key.clone(), lost);
-            self.is_trimmed = false;
+            self.damage.damaged.insert(key.clone(), lost);
+            self.damage.is_trimmed = false;
         }
         self.chunks.recount(store, key.as_bytes())?;
         Ok(true)
@@ -52,8 +52,8 @@ impl Replica {
         store: &mut impl Storage,
         key: &Key,
     ) -> Result<(), StorageError> {
-        let is_collected = |dot: &Dot| self.collected.contains(*dot);
-        let has_lost_one = self.damaged.get(key).is_some_and(|lost| lost.iter().any(is_collected));
+        let is_collected = |dot: &Dot| self.dots.collected.contains(*dot);
+        let has_lost_one = self.damage.damaged.get(key).is_some_and(|lost| lost.iter().any(is_collected));
         if !has_lost_one || !self.policy(key).is_history() {
             return Ok(());
         }
@@ -63,26 +63,26 @@ impl Replica {
         self.set_row(store, key, &Row { versions }, &row.versions)?;
         for Version { dot, .. } in doubted {
             self.uncover(store, dot)?;
-            self.damaged.entry(key.clone()).or_default().push(dot);
+            self.damage.damaged.entry(key.clone()).or_default().push(dot);
         }
         Ok(())
     }
 
     /// The keys whose lost versions are being searched, with the dots of these.
     pub(crate) fn damaged(&self) -> &BTreeMap<Key, Vec<Dot>> {
-        &self.damaged
+        &self.damage.damaged
     }
 
     /// Whether this replica holds each version in `seen`, or a later one.
     pub(crate) fn is_seen_true(&self) -> bool {
-        self.damaged.is_empty() || self.is_trimmed
+        self.damage.damaged.is_empty() || self.damage.is_trimmed
     }
 
     /// Makes `seen` true without the lost versions. Any dot may be one that they replaced, unless its version is here or it is
     /// `witnessed`: seen by a peer that has sent its rows of the damaged keys. Returns whether it removed any. Does nothing if
     /// that would leave more gaps than `seen` has room for.
     pub(crate) fn trim_seen(&mut self, store: &impl Read, witnessed: &DotSet) -> Result<bool, StorageError> {
-        let mut doubted = self.seen.minus(witnessed).minus(self.collected());
+        let mut doubted = self.dots.seen.minus(witnessed).minus(self.collected());
         let held = rows::log_entries(store, self.log_start(store, witnessed, None)?, DOUBTED_MAX)?;
         doubted = doubted.minus(&held.iter().map(|entry| entry.dot).collect());
         let dots = doubted
@@ -90,13 +90,13 @@ impl Replica {
             .flat_map(|(origin, first, last)| (first..=last).map(move |seq| Dot { origin, seq }));
         let dots: Vec<Dot> = dots.take(DOUBTED_MAX).collect();
         let is_all_read = held.len().max(dots.len()) < DOUBTED_MAX;
-        let ranges = |origin| self.seen.runs(origin).len() + doubted.runs(origin).len();
+        let ranges = |origin| self.dots.seen.runs(origin).len() + doubted.runs(origin).len();
         let fits =
             doubted.origins().all(|origin| ranges(origin) <= self.bounds.ranges_per_origin * PUSHED_RANGES);
         if !(dots.is_empty() || is_all_read && fits) {
             return Ok(false);
         }
-        self.is_trimmed = true;
+        self.damage.is_trimmed = true;
         dots.iter().try_for_each(|dot| self.uncover(store, *dot))?;
         Ok(!dots.is_empty())
     }
@@ -109,7 +109,7 @@ impl Replica {
         key: &Key,
         is_lost: bool,
     ) -> Result<(), StorageError> {
-        self.damaged.remove(key);
+        self.damage.damaged.remove(key);
         let mut batch = Batch::default();
         if store.get(Table::Records, key.as_bytes())?.is_some() {
             batch.remove(Table::Quarantine, key.as_bytes());
@@ -122,7 +122,7 @@ impl Replica {
 
     /// Whether there may be records in quarantine.
     pub(crate) fn has_quarantine(&self) -> bool {
-        self.has_quarantine
+        self.damage.has_quarantine
     }
 
     /// Returns a record that can be changed. A corrupt record moves to quarantine first, and its readable versions
@@ -147,7 +147,7 @@ impl Replica {
         store: &mut impl Storage,
         retired: Retired,
     ) -> Result<(), StorageError> {
-        let is_lost = |dot: &Dot| dot.origin.generation() < retired.below && !self.seen.contains(*dot);
+        let is_lost = |dot: &Dot| dot.origin.generation() < retired.below && !self.dots.seen.contains(*dot);
         let mut batch = Batch::default();
         for key in rows::quarantine(store, Bound::Unbounded, usize::MAX)? {
             if rows::quarantined_dots(store, &key)?.iter().any(is_lost) {
@@ -168,19 +168,19 @@ impl Replica {
         store: &mut impl Storage,
         after: Option<&Key>,
     ) -> Result<Option<Key>, StorageError> {
-        if !self.has_quarantine {
+        if !self.damage.has_quarantine {
             return Ok(None);
         }
         let from = after.map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_bytes()));
         let page = rows::quarantine(store, from, LIFTED_MAX)?;
-        self.has_quarantine = after.is_some() || !page.is_empty();
+        self.damage.has_quarantine = after.is_some() || !page.is_empty();
         let mut batch = Batch::default();
         let mut is_any_gone = false;
         for key in &page {
             let lost = rows::quarantined_dots(store, key)?;
-            if lost.iter().all(|dot| self.seen.contains(*dot)) {
+            if lost.iter().all(|dot| self.dots.seen.contains(*dot)) {
                 batch.remove(Table::Quarantine, key.as_bytes());
-                self.damaged.remove(key);
+                self.damage.damaged.remove(key);
                 is_any_gone |= store.get(Table::Records, key.as_bytes())?.is_none();
             }
         }

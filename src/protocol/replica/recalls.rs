@@ -27,13 +27,13 @@ impl Replica {
     ) -> Result<bool, StorageError> {
         Ok(!self.is_over(now, version)
             && !self.policy(key).is_history()
-            && rows::has_seen(store, &self.seen, version.dot)?
+            && rows::has_seen(store, &self.dots.seen, version.dot)?
             && rows::dots(store, version.dot, version.dot, 1)?.is_empty())
     }
 
     /// Adds a recall to `seen`.
     pub(crate) fn recall_cursors(&mut self, rng: &mut impl Rng) {
-        if all_in(&self.seen).count() < RECALLS_MAX {
+        if all_in(&self.dots.seen).count() < RECALLS_MAX {
             self.mark(Dot { origin: self.draw_origin(rng), seq: Dot::SEQ_MAX });
         }
     }

@@ -26,23 +26,23 @@ impl Replica {
     /// they are already retired in `collected`, they are retired in `seen`, too. Otherwise their ranges stay, so that
     /// handshakes still compare them.
     pub(super) fn cover_retired(&mut self, retired: Retired) {
-        if retired <= self.collected.retired() {
+        if retired <= self.dots.collected.retired() {
             return self.retire_seen(retired);
         }
         // Both sets are needed, because a resync may remove a dot from `seen` that is in the GC cut of all other members.
-        let mut both = self.seen.clone();
-        both.union(&self.collected);
+        let mut both = self.dots.seen.clone();
+        both.union(&self.dots.collected);
         if both.includes_retired(retired) {
-            let collected = self.collected.of_origins(|origin| origin.generation() < retired.below);
-            self.seen.union(&collected);
-            self.unsaved.extend(collected.origins());
+            let collected = self.dots.collected.of_origins(|origin| origin.generation() < retired.below);
+            self.dots.seen.union(&collected);
+            self.dots.unsaved.extend(collected.origins());
         }
     }
 
     /// Adds the ranges of retired origins that this node is about to take over from a peer.
     pub(crate) fn cover_ranges(&mut self, retired: Retired, ranges: &DotSet) {
-        if self.seen.retired() < retired && retired <= self.collected.retired() {
-            self.has_copied_retired |= !self.seen.includes_retired(retired);
+        if self.dots.seen.retired() < retired && retired <= self.dots.collected.retired() {
+            self.dots.has_copied_retired |= !self.dots.seen.includes_retired(retired);
             self.cover(&ranges.of_origins(|origin| origin.generation() < retired.below));
         }
     }
@@ -50,39 +50,39 @@ impl Replica {
     /// Retires origins again whose ranges a corrupt record has brought back, once a repair has closed the gap. No stream
     /// follows such a repair, because the digests of `seen` are equal.
     pub(crate) fn retire_repaired(&mut self) {
-        let retired = self.collected.retired();
-        if self.seen.retired() < retired && self.seen.includes_retired(retired) {
+        let retired = self.dots.collected.retired();
+        if self.dots.seen.retired() < retired && self.dots.seen.includes_retired(retired) {
             self.retire_seen(retired);
         }
     }
 
     fn retire_seen(&mut self, retired: Retired) {
-        if self.seen.retired() < retired {
+        if self.dots.seen.retired() < retired {
             // The disk keeps their ranges, so that `uncover` can restore them.
-            for origin in self.seen.origins().filter(|origin| origin.generation() < retired.below) {
-                if self.unsaved.remove(&origin) {
-                    self.last_ranges.push((origin, self.seen.runs(origin).to_vec()));
+            for origin in self.dots.seen.origins().filter(|origin| origin.generation() < retired.below) {
+                if self.dots.unsaved.remove(&origin) {
+                    self.dots.last_ranges.push((origin, self.dots.seen.runs(origin).to_vec()));
                 }
             }
-            self.has_copied_retired |= !self.seen.includes_retired(retired);
-            self.seen.adopt(retired);
-            self.has_retired = true;
-            self.digest = None;
+            self.dots.has_copied_retired |= !self.dots.seen.includes_retired(retired);
+            self.dots.seen.adopt(retired);
+            self.dots.has_retired = true;
+            self.dots.digest = None;
         }
     }
 
     /// Adds the rows about retired origins that changed since the last call to `batch`.
     pub(super) fn save_retired(&mut self, batch: &mut Batch) {
-        for (origin, runs) in std::mem::take(&mut self.last_ranges) {
+        for (origin, runs) in std::mem::take(&mut self.dots.last_ranges) {
             rows::put_runs(batch, Table::Seen, origin, &runs);
         }
-        if std::mem::take(&mut self.has_retired) {
-            rows::put_retired(batch, Table::Seen, self.seen.retired());
-            rows::put_retired(batch, Table::Collected, self.collected.retired());
+        if std::mem::take(&mut self.dots.has_retired) {
+            rows::put_retired(batch, Table::Seen, self.dots.seen.retired());
+            rows::put_retired(batch, Table::Collected, self.dots.collected.retired());
         }
-        if std::mem::take(&mut self.has_copied_retired) {
-            let end = self.log.position(self.log.end());
-            rows::late::CopiedHistories::put(batch, end, self.collected.retired().below, &self.policies);
+        if std::mem::take(&mut self.dots.has_copied_retired) {
+            let end = self.logs.log.position(self.logs.log.end());
+            rows::late::CopiedHistories::put(batch, end, self.dots.collected.retired().below, &self.policies);
         }
     }
 
@@ -91,7 +91,7 @@ impl Replica {
     /// # Errors
     /// The disk is broken.
     pub fn prune_retired(&self, store: &mut impl Storage) -> Result<(), StorageError> {
-        let ranges = rows::retired_ranges(store, self.seen.retired().below)?;
+        let ranges = rows::retired_ranges(store, self.dots.seen.retired().below)?;
         let excess = ranges.origin_count().saturating_sub(self.bounds().retired_origins);
         let mut batch = Batch::default();
         ranges.origins().take(excess).for_each(|origin| rows::put_runs(&mut batch, Table::Seen, origin, &[]));
@@ -103,20 +103,21 @@ impl Replica {
     /// A peer may name sequence numbers that this node has never issued. Other nodes would then ignore later writes
     /// with these numbers, so this node switches to a new origin. Returns whether that was the case.
     pub fn observe(&mut self, dots: &DotSet) -> bool {
-        self.peer_generation = self.peer_generation.max(dots.last_generation());
+        self.author.peer_generation = self.author.peer_generation.max(dots.last_generation());
         self.note_delivered(dots);
-        let issued = |origin| self.issued.max(self.seen.last(origin));
-        let is_invented = self.origin.is_some_and(|origin| dots.last(origin) > issued(origin));
+        let issued = |origin| self.author.issued.max(self.dots.seen.last(origin));
+        let is_invented = self.author.origin.is_some_and(|origin| dots.last(origin) > issued(origin));
         if is_invented {
-            self.origin = None;
+            self.author.origin = None;
         }
         is_invented
     }
 
     /// Stops using the current origin if its generation is below `generation`.
     pub fn begin_generation(&mut self, generation: u32) {
-        self.first_generation = self.first_generation.max(generation);
-        self.origin = self.origin.filter(|origin| origin.generation() >= self.first_generation);
+        self.author.first_generation = self.author.first_generation.max(generation);
+        self.author.origin =
+            self.author.origin.filter(|origin| origin.generation() >= self.author.first_generation);
     }
 
     /// Gives a version a new dot of this node. Its content and timestamp stay, so the order of versions does, too.

@@ -11,8 +11,9 @@ use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
 use crate::protocol::questions::{Asking, OpenQuestion};
+use crate::protocol::replication::batching::{batches, is_spared, size};
 use crate::protocol::replication::hubs::hub_of;
-use crate::protocol::replication::push::{WINDOW_BYTES_MAX, batches, is_spared, size};
+use crate::protocol::replication::push::WINDOW_BYTES_MAX;
 use crate::protocol::wire::message::{Message, Push};
 use crate::storage::{Read, Storage, StorageError, rows};
 

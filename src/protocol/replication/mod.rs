@@ -1,6 +1,7 @@
 //! How writes reach other nodes: pushes, pulls, acknowledgements and read repair.
 
 pub mod acks;
+mod batching;
 pub mod checkpoints;
 pub(crate) mod delays;
 pub mod handoff;

@@ -9,7 +9,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Entry, Feature, Instant, Key, NodeId, Version};
+pub use super::batching::{BATCH_BYTES_MAX, batches, batches_within, entry_size, size};
+use super::batching::{is_spared, knows_renewals};
+use super::serve::StreamBookmarks;
+use crate::model::{Dot, DotSet, Entry, Instant, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::outbox::Outbox;
@@ -18,9 +21,6 @@ use crate::protocol::replication::{hubs, renewals};
 use crate::protocol::wire::message::{Durable, Message, Push, Repair};
 use crate::storage::Storage;
 
-/// Maximum size of the entries in one push or in one part of a stream step in bytes, so that it fits into a
-/// frame. A single larger entry is sent alone.
-pub const BATCH_BYTES_MAX: usize = 48 * 1024;
 /// Maximum number of unconfirmed entries per peer.
 pub const WINDOW_ENTRIES_MAX: usize = 8192;
 /// Maximum total size of the unconfirmed entries per peer in bytes.
@@ -55,7 +55,7 @@ pub struct Pushes {
     awaited: BTreeMap<NodeId, DotSet>,
     /// The place in the log up to which each peer was offered renewals.
     pub(crate) offered: BTreeMap<NodeId, u64>,
-    pub(crate) bookmarks: BTreeMap<NodeId, super::serve::StreamBookmarks>,
+    pub(crate) bookmarks: BTreeMap<NodeId, StreamBookmarks>,
 }
 
 /// Unconfirmed pushes to one peer.
@@ -247,15 +247,6 @@ impl Window {
     }
 }
 
-/// Whether a peer is far, and knows the messages that spare its link.
-pub(super) fn is_spared<S>(cx: &Context<S>, peer: &NodeId) -> bool {
-    cx.out.links.is_far(peer) && knows_renewals(cx)
-}
-
-fn knows_renewals<S>(cx: &Context<S>) -> bool {
-    cx.membership.me().has(Feature::Pipes)
-}
-
 /// Pushes a batch in its order, with each renewal in its short form.
 fn send_shortened(out: &mut Outbox, peer: &NodeId, batch: &[Entry]) {
     let mut entries = Vec::new();
@@ -274,16 +265,6 @@ fn send_shortened(out: &mut Outbox, peer: &NodeId, batch: &[Entry]) {
     }
 }
 
-/// Approximate size of an entry in a message in bytes.
-pub fn size(entry: &Entry) -> usize {
-    entry_size(&entry.key, &entry.version)
-}
-
-/// Approximate size in bytes of a message entry with this key and version.
-pub fn entry_size(key: &Key, version: &Version) -> usize {
-    100 + key.as_bytes().len() + version.content_type.len() + version.size()
-}
-
 /// If the entries do not fit into one message, sends some of them before it, in `Repair` messages. Returns the
 /// others.
 pub fn send_ahead(cx: &mut Context<impl Storage>, to: &NodeId, entries: Vec<Entry>) -> Vec<Entry> {
@@ -293,27 +274,4 @@ pub fn send_ahead(cx: &mut Context<impl Storage>, to: &NodeId, entries: Vec<Entr
         cx.out.send(to, Message::Repair(Repair { entries }));
     }
     rest
-}
-
-/// Splits entries into batches of at most [`BATCH_BYTES_MAX`], in order. A larger entry gets its own batch.
-pub fn batches(entries: Vec<Entry>) -> Vec<Vec<Entry>> {
-    batches_within(BATCH_BYTES_MAX, entries)
-}
-
-/// Splits entries into batches of at most `bytes_max`, in order. A larger entry gets its own batch.
-pub fn batches_within(bytes_max: usize, entries: Vec<Entry>) -> Vec<Vec<Entry>> {
-    let mut out: Vec<Vec<Entry>> = Vec::new();
-    let mut bytes = 0;
-    for entry in entries {
-        let size = size(&entry);
-        match out.last_mut() {
-            Some(batch) if bytes + size <= bytes_max => batch.push(entry),
-            _ => {
-                out.push(vec![entry]);
-                bytes = 0;
-            }
-        }
-        bytes += size;
-    }
-    out
 }

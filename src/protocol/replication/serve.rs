@@ -23,7 +23,7 @@ use crate::model::{ClusterLevel, Dot, DotSet, Entry, Feature, Key, LogPosition, 
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
-use crate::protocol::replication::push::{batches, is_spared, size};
+use crate::protocol::replication::batching::{batches, is_spared, size};
 use crate::protocol::replication::renewals;
 use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};

@@ -2,8 +2,8 @@
 
 use std::ops::{Bound, RangeBounds};
 
-use super::elements::Collection;
-use super::ranges::{ENTRY_BYTES, ElementRange, TIE_BYTES, ties_of, with_ties};
+use super::elements::{Collection, ENTRY_BYTES};
+use super::ranges::{ElementRange, TIE_BYTES, ties_of, with_ties};
 use crate::collections::{PlaceSpan, SectionId, borrowed, span_of};
 use crate::store::error::StoreError;
 

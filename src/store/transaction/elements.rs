@@ -15,6 +15,8 @@ use crate::storage::{Read, rows};
 use crate::store::error::{Cause, StoreError};
 use crate::store::key_edit::{KeyEdit, LiveValue, NumberIncrement};
 
+/// An entry counts as this many bytes toward the limit of a transaction's reads.
+pub(super) const ENTRY_BYTES: usize = 64;
 /// Number of removals after which a transaction looks for the ends of a collection.
 const NARROW_INTERVAL: u64 = 128;
 
@@ -227,9 +229,8 @@ impl Collection<'_, '_> {
                 }
             },
         };
-        self.transaction.count_read(
-            super::ranges::ENTRY_BYTES + element.as_ref().map_or(0, |it| it.name.len() + it.value.len()),
-        )?;
+        self.transaction
+            .count_read(ENTRY_BYTES + element.as_ref().map_or(0, |it| it.name.len() + it.value.len()))?;
         Ok(element)
     }
 

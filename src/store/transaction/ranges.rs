@@ -5,7 +5,7 @@ use std::ops::{Bound, RangeBounds, RangeInclusive};
 use bytes::Bytes;
 use itertools::{Either, Itertools};
 
-use super::elements::Collection;
+use super::elements::{Collection, ENTRY_BYTES};
 use crate::collections::{Element, ElementOrder, EntryPlace, SectionId, borrowed};
 use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
 use crate::storage::memory::is_empty;
@@ -15,8 +15,6 @@ use crate::store::error::{Cause, StoreError};
 const PAGE_MAX: usize = 1024;
 /// Maximum size of the elements of one range in memory.
 const RANGE_BYTES_MAX: usize = 32 << 20;
-/// An entry counts as this many bytes toward the limit of a transaction's reads.
-pub(super) const ENTRY_BYTES: usize = 64;
 /// The rank and the beginning of a long name. The index does not know the order of the entries that share these.
 pub(super) const TIE_BYTES: usize = 8 + NAME_BYTES_MAX;
 

@@ -2,8 +2,8 @@
 
 use std::ops::Bound;
 
-use super::elements::Collection;
-use super::ranges::{ENTRY_BYTES, ElementRange};
+use super::elements::{Collection, ENTRY_BYTES};
+use super::ranges::ElementRange;
 use crate::collections::{Element, ElementOrder, SectionId, borrowed, span_of};
 use crate::model::Key;
 use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};

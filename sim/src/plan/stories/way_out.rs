@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use reknit::model::Labels;
 
-use crate::referee::losses::CLOCK_ERROR_MAX;
+use crate::referee::loss_notes::CLOCK_ERROR_MAX;
 use crate::scenario::calls::CallKind;
 use crate::scenario::{Boundary, PlacementStep, Scenario, Step, Timed};
 

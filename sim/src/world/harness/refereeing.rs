@@ -10,7 +10,8 @@ use reknit::node::settings::CollisionRule;
 use super::Harness;
 use crate::check::promises::ABSENT;
 use crate::check::{Dump, Finding, Phase, Site};
-use crate::referee::absences::{Absence, Witness};
+use crate::referee::Absence;
+use crate::referee::absences::Witness;
 use crate::referee::tap::TurnTap;
 use crate::scenario::{SharedStep, Step, Timed};
 
