@@ -99,6 +99,7 @@ mod world;
 mod play;
 mod aimed_runs;
 mod shrink;
+mod easier;
 mod picture;
 mod options;
 mod sweep;

@@ -235,7 +235,8 @@ impl<M: Model> Search<'_, M> {
         }
         self.steps_left -= steps;
         if after.is_empty() {
-            let possible = Vec::from_iter(possible).join(" or ");
+            let more = (possible.len() == REPLIES_SHOWN_MAX).then(|| "perhaps others".to_owned());
+            let possible = Vec::from_iter(possible.into_iter().chain(more)).join(" or ");
             return Err(self.violation("not-linearizable", ending, &format!("the model replies {possible}")));
         }
         Ok(after)

@@ -28,6 +28,8 @@ pub(crate) struct Machine<A: Actor> {
     pub key: u64,
     /// The key of its drift and of the seeds of its actor.
     pub actor_key: u64,
+    /// Whether the seed of a start depends on all earlier ones, as in a scenario with `draws: shared`.
+    counts_all_starts: bool,
     /// The time of the last start, and the number of starts at that time.
     pub last_start: Option<(Duration, u64)>,
     /// Whether the actor has ended its process itself.
@@ -111,6 +113,7 @@ impl<A: Actor> Machine<A> {
             isolate_on: None,
             key,
             actor_key,
+            counts_all_starts: scenario.shares_draws,
             last_start: None,
             has_stopped: false,
             state: String::new(),
@@ -122,6 +125,7 @@ impl<A: Actor> Machine<A> {
     /// Notes a start, and returns its `Start::seed`. That depends on the time and not on earlier starts, so the removal of
     /// one restart from a scenario leaves the seeds of the others.
     pub fn seed_of_start(&mut self, at: Duration) -> u64 {
+        let at = if self.counts_all_starts { Duration::ZERO } else { at };
         let before = self.last_start.filter(|(last, _)| *last == at).map_or(0, |(_, count)| count);
         self.last_start = Some((at, before + 1));
         MomentRng::new(self.actor_key ^ random::nanos(at), Duration::MAX, before + 1).draw()

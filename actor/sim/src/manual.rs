@@ -9,7 +9,7 @@ use crate::scenario::{KEYS, STEPS_MAX};
 use crate::system::System;
 
 const NOTES: &str = "\
-A step that does not fit the state of its node has no effect. `restart` also cancels a crash that still waits.
+A step that does not fit the state of its node has no effect. `restart` also cancels a crash that still waits. `wipe` also cuts the power.
 A KIND or POINT is the name with which `Debug` begins for a message. A POINT can also be `reply`, or the name of an event.
 After its boundary, a crash takes a position: `after-sync 2nd` is the second sync from now, and `mid-send 2nd` the first
 output that is not sent. With `at-start` at the end, the node starts anew, and the syncs of `Actor::open` count.";
@@ -55,6 +55,7 @@ pub(crate) fn schema<S: System>() -> String {
         "cluster": { "type": "object" },
         "network": { "type": "object" },
         "node_seed": { "type": "integer", "minimum": 0 },
+        "draws": { "enum": ["separate", "shared"] },
         "drawn": { "type": "integer", "minimum": 0 },
         "density": { "enum": ["calm", "rough", "storm", "aimed"] },
         "drift": { "type": ["string", "number", "object"] },

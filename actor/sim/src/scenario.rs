@@ -24,12 +24,16 @@ const FILE_BYTES_MAX: u64 = 4 << 20;
 const DRIFT_MAX: f64 = 0.5;
 
 /// The keys of a file, with their meanings.
-pub(crate) const KEYS: [(&str, &str); 11] = [
+pub(crate) const KEYS: [(&str, &str); 12] = [
     ("about", "A description."),
     ("seed", "Decides delays, losses and the seeds of the actors. The default is 0."),
     (
         "node_seed",
         "Decides the seeds and the drifts of the actors and the draws of clients in place of seed, such as who wins an election.",
+    ),
+    (
+        "draws",
+        "With `separate`, each start and each client has random numbers of its own. With `shared`, they depend on all earlier ones. The default is `shared` beside node_seed, and `separate` without it.",
     ),
     ("nodes", "The names of 1 to 26 nodes, separated by blanks."),
     ("later", "The names of further nodes, which start with a step `join`."),
@@ -52,6 +56,8 @@ pub(crate) struct Scenario {
     pub about: String,
     pub seed: u64,
     pub node_seed: Option<u64>,
+    /// Files with a `node_seed` from release 0.1.10 show their failures only with these draws.
+    pub shares_draws: bool,
     /// All nodes, including those in `later`.
     pub nodes: Vec<String>,
     pub later: Vec<String>,
@@ -121,6 +127,9 @@ impl Scenario {
         if scenario.first_nodes().is_empty() {
             return Err((1, "there are no nodes; add a line such as `nodes: a b c`".to_owned()));
         }
+        if entries.iter().all(|(key, _)| key.value != "draws") {
+            scenario.shares_draws = scenario.node_seed.is_some();
+        }
         for (node, value) in drifts {
             scenario
                 .set_drift(&node.value, &value.value)
@@ -175,6 +184,18 @@ impl Scenario {
             "seed" => self.seed = text(value)?.parse().map_err(|_| "the seed is not a whole number")?,
             "drift" => self.drift = drift(text(value)?)?,
             "node_seed" => self.node_seed = Some(seed(text(value)?)?),
+            "draws" => {
+                self.shares_draws = match text(value)? {
+                    "shared" => true,
+                    "separate" => false,
+                    word => {
+                        return Err(format!(
+                            "unknown draws '{word}', {}",
+                            instead(word, ["shared", "separate"])
+                        ));
+                    }
+                }
+            }
             "drawn" => self.drawn = Some(seed(text(value)?)?),
             "density" => self.density = Density::read(text(value)?)?,
             "nodes" | "later" => {
@@ -203,12 +224,19 @@ impl Scenario {
             ));
         }
         let value = text(value)?;
-        let signed = match value.strip_prefix('-') {
-            Some(slow) => -drift(slow)?,
-            None => drift(value.strip_prefix('+').unwrap_or(value))?,
-        };
+        let size = drift(value.strip_prefix(['+', '-']).unwrap_or(value)).map_err(|_| {
+            format!("'{value}' is not a drift; expected one from -{0} to +{0}", show_share(DRIFT_MAX))
+        })?;
+        let signed = if value.starts_with('-') { -size } else { size };
         self.own_drifts.insert(node.to_owned(), signed);
         Ok(())
+    }
+
+    /// The lines of the keys `node_seed` and `draws`, unless they have their defaults.
+    pub fn seed_lines(&self) -> Vec<String> {
+        let draws = if self.shares_draws { "draws: shared" } else { "draws: separate" };
+        let draws = (self.shares_draws != self.node_seed.is_some()).then(|| draws.to_owned());
+        self.node_seed.map(|seed| format!("node_seed: {seed}")).into_iter().chain(draws).collect()
     }
 
     /// The line of the key `drift`, if a clock has any.
@@ -256,7 +284,7 @@ impl Scenario {
 
     pub fn yaml(&self) -> String {
         let mut lines = vec![format!("about: {}", scalar(&self.about)), format!("seed: {}", self.seed)];
-        lines.extend(self.node_seed.map(|seed| format!("node_seed: {seed}")));
+        lines.extend(self.seed_lines());
         lines.push(format!("nodes: {}", scalar(&self.first_nodes().join(" "))));
         lines.extend((!self.later.is_empty()).then(|| format!("later: {}", scalar(&self.later.join(" ")))));
         lines.extend(self.drawn.map(|seed| format!("drawn: {seed}\ndensity: {}", self.density.word())));

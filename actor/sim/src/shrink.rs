@@ -63,10 +63,7 @@ pub(crate) fn shrink<S: System>(
         search.best = even;
     }
     search.show_restarts(&mut end);
-    // A story that is short and steady needs no further search.
-    let is_done = search.best.timeline.len() <= SHORT_STORY && end.failing == end.probes;
-    let gave_up = (end.gave_up || search.was_exhausted) && !is_done;
-    (search.best, search.attempts.runs(), SearchEnd { gave_up, ..end })
+    (search.best, search.attempts.runs(), end)
 }
 
 struct Search<'a, S> {
@@ -75,8 +72,6 @@ struct Search<'a, S> {
     attempts: Attempts,
     seeds_end: u64,
     events: u64,
-    /// Whether the last removal of steps has ended at the limit of events.
-    was_exhausted: bool,
     has_hung: bool,
     /// The time from the last step to the failure: in the last run that failed, and in that of the best scenario.
     last_delay: Duration,
@@ -182,7 +177,6 @@ impl<'a, S: System> Search<'a, S> {
             attempts: Attempts::of(RUNS_MAX),
             seeds_end: SEEDS_END,
             events: 0,
-            was_exhausted: false,
             has_hung: false,
             last_delay: S::SETTLE_TIME,
             delay: S::SETTLE_TIME,
@@ -242,7 +236,7 @@ impl<'a, S: System> Search<'a, S> {
             Search::shorten_gaps,
             Search::simplify_operands,
         ]);
-        self.was_exhausted = std::mem::take(&mut self.events) > EVENTS_MAX;
+        self.events = 0;
     }
 
     /// Checks that rely on the notes of `draw` would fail merely because a drawn request is missing.
@@ -428,6 +422,8 @@ impl<'a, S: System> Search<'a, S> {
     }
 
     /// Leaves out a last operand, and makes whole numbers smaller.
+    ///
+    /// A number in a request never becomes that of another request. They may be ids, and equal ids fail a correct system.
     fn simplify_operands(&mut self) {
         for index in 0..self.best.timeline.len() {
             let line = self.best.timeline[index].line.clone();
@@ -435,10 +431,16 @@ impl<'a, S: System> Search<'a, S> {
             let mut lines = vec![words[..words.len() - 1].join(" ")];
             // The last step may be needed only because the faults end after it.
             lines.extend((index + 1 == self.best.timeline.len()).then(|| marked("wait", S::VERBS)));
+            let others = self.best.timeline.iter().enumerate().filter(|(other, step)| {
+                *other != index && is_request(&line, S::VERBS) && is_request(&step.line, S::VERBS)
+            });
+            let taken: BTreeSet<u64> =
+                others.flat_map(|(_, step)| step.line.split(' ').flat_map(str::parse)).collect();
             for (place, word) in words.iter().enumerate() {
                 let Ok(number) = word.parse::<u64>() else { continue };
-                for smaller in [1, 2, number / 2].into_iter().filter(|smaller| (1..number).contains(smaller))
-                {
+                let mut free = (1..number).filter(|smaller| !taken.contains(smaller));
+                let half = Some(number / 2).filter(|half| *half > 0 && !taken.contains(half));
+                for smaller in [free.next(), free.next(), half].into_iter().flatten() {
                     lines.push(
                         [&words[..place], &[&smaller.to_string()], &words[place + 1..]].concat().join(" "),
                     );

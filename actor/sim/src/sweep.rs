@@ -13,6 +13,7 @@ use crate::aim::Families;
 use crate::aimed_runs::{AimedRun, drawn};
 use crate::cluster::Violation;
 use crate::density::Density;
+use crate::easier::{SeedRun, Story, best_story};
 use crate::effort::Effort;
 use crate::linearizability::UNDECIDED;
 use crate::options::Options;
@@ -20,7 +21,6 @@ use crate::parts::seeds::{SEEDS_FOR_COVERAGE, never_happened, sweep};
 use crate::picture::pictures;
 use crate::play::{HANG, NOT_DETERMINISTIC, Outcome, play, play_twice};
 use crate::scenario::Scenario;
-use crate::shrink::shrink;
 use crate::system::System;
 
 /// The first seeds of a sweep are played twice, and after them one in this many. So is each seed that fails. The number is
@@ -169,7 +169,7 @@ impl<'a> Sweep<'a> {
     }
 
     /// The scenario of a seed, and its run if that was needed to find the scenario.
-    fn scenario<S: System>(&self, seed: u64) -> Result<(Scenario, Option<AimedRun>), String> {
+    fn scenario<S: System>(&self, seed: u64) -> Result<SeedRun, String> {
         let found = match (&self.written, self.options.density.unwrap_or_else(|| Density::of(seed))) {
             (Some(written), _) => Ok((Scenario { seed, ..written.clone() }, None)),
             (None, Density::Aimed) => {
@@ -241,16 +241,23 @@ impl<'a> Sweep<'a> {
                     file.display()
                 );
             }
-            let (shrunk, runs, end) = shrink::<S>(&scenario, found, aimed.as_ref().map(|run| &run.tactic));
+            // A written scenario has no other runs.
+            let later = (seed.saturating_add(1)..u64::MAX).take_while(|_| self.written.is_none());
+            let later = later.map_while(|seed| self.scenario::<S>(seed).ok());
+            let Story { scenario: shrunk, source, runs, end } =
+                best_story::<S>((scenario, aimed), found, later);
             lines.push(format!("shrunk  from {before} to {} steps in {runs} runs", shrunk.timeline.len()));
             lines.push(format!("        {end}"));
+            if source != seed {
+                lines.push(format!("        the story is that of seed {source}, which fails in the same way and shrinks better"));
+            }
             if shrunk.drawn.is_some() {
                 lines.push(
                     "        all requests stay, because the checks use notes of System::draw".to_owned(),
                 );
             }
             scenario = Scenario {
-                about: format!("Shrunk from seed {seed}, in which the check {code} failed."),
+                about: format!("Shrunk from seed {source}, in which the check {code} failed."),
                 ..shrunk
             };
         }
@@ -270,7 +277,7 @@ impl<'a> Sweep<'a> {
             (!scenario.later.is_empty()).then(|| format!("        later: {}", scenario.later.join(" "))),
         );
         lines.extend(scenario.drift_line().map(|line| format!("        {line}")));
-        lines.extend(scenario.node_seed.map(|seed| format!("        node_seed: {seed}")));
+        lines.extend(scenario.seed_lines().iter().map(|line| format!("        {line}")));
         match steps.len() {
             0..=STEPS_SHOWN_MAX => lines.extend(steps.iter().map(|step| format!("        {step}"))),
             count => lines.push(format!("        {count} steps")),

@@ -90,7 +90,7 @@ impl<S: System> World<S> {
             links: SimLinks::new(&NetworkModel::default(), &scenario.nodes, scenario.seed),
             frames: EventLoop::new(),
             bytes_in_transit: 0,
-            clients: clients::Clients::new(scenario.node_seed.unwrap_or(scenario.seed)),
+            clients: clients::Clients::new(scenario),
             events: 0,
             end: (scenario.end() + SECOND).saturating_add(S::SETTLE_TIME),
             trace,

@@ -11,6 +11,7 @@ use crate::attempts::note_attempt;
 use crate::cluster::{Call, Violation};
 use crate::follow_up::FollowUp;
 use crate::parts::draws::Draws;
+use crate::scenario::Scenario;
 use crate::system::{Reply, Request, System};
 use crate::trace::{EntryKind, described};
 
@@ -24,6 +25,8 @@ pub(super) struct Clients<S: System> {
     agenda: BTreeMap<(Duration, u64), Deed<S>>,
     planned: u64,
     seed: u64,
+    /// Takes the place of the clients' own draws, in a scenario with `draws: shared`.
+    shared_draws: Option<Draws>,
     /// The number of clients so far, by the step that began them.
     begun: BTreeMap<String, u64>,
     /// The number of operations so far.
@@ -61,12 +64,14 @@ enum Deed<S: System> {
 }
 
 impl<S: System> Clients<S> {
-    pub fn new(seed: u64) -> Self {
+    pub fn new(scenario: &Scenario) -> Self {
+        let seed = scenario.node_seed.unwrap_or(scenario.seed);
         Clients {
             waiting: BTreeMap::new(),
             agenda: BTreeMap::new(),
             planned: 0,
             seed,
+            shared_draws: scenario.shares_draws.then(|| Draws::of(seed, "clients")),
             begun: BTreeMap::new(),
             operations: 0,
         }
@@ -233,11 +238,10 @@ impl<S: System> World<S> {
     ) -> Option<FollowUp<Request<S>>> {
         let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
         self.begin(self.cluster.ids.iter().position(|id| *id == call.node), "System::react");
+        let draws = self.clients.shared_draws.as_mut().unwrap_or(&mut client.draws);
         match error {
-            Some(error) => {
-                self.system.react_to_error(call, error, client.attempt, &self.cluster, &mut client.draws)
-            }
-            None => self.system.react(call, client.attempt, &self.cluster, &mut client.draws),
+            Some(error) => self.system.react_to_error(call, error, client.attempt, &self.cluster, draws),
+            None => self.system.react(call, client.attempt, &self.cluster, draws),
         }
     }
 
@@ -248,12 +252,14 @@ impl<S: System> World<S> {
         next: Option<FollowUp<Request<S>>>,
     ) -> Checked {
         let call = call.map_or_else(|missed| missed, |position| &self.cluster.history[position]);
-        let may_go_on = match client.is_last {
+        let may_go_on = |wait| match client.is_last {
             // The second half is left for the system to become quiet.
-            true => self.cluster.now < self.end - S::SETTLE_TIME / 2,
+            true => self.cluster.now.saturating_add(wait) < self.end - S::SETTLE_TIME / 2,
             false => self.cluster.calls_under_faults.is_none(),
         };
-        let Some(next) = next.filter(|next| next.is_retry || may_go_on) else { return client.compare(call) };
+        let Some(next) = next.filter(|next| next.is_retry || may_go_on(next.wait)) else {
+            return client.compare(call);
+        };
         let client = if next.is_retry {
             Client { attempt: client.attempt + 1, ..client }
         } else {

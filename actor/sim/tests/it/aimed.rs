@@ -134,3 +134,34 @@ fn the_seed_of_a_start_does_not_depend_on_earlier_restarts() {
     assert_ne!(seed_after(&format!("{last}, {last}")), seed_after(last));
     assert_ne!(seed_after("1s wait"), seed_after(last));
 }
+
+#[test]
+fn a_kept_scenario_with_a_node_seed_keeps_its_random_numbers() {
+    // The reply is the one that release 0.1.10 gives.
+    let steps = "nodes: a\nnode_seed: 7\ntimeline: [1s crash a, 2s restart a, 3s do a seed is 6695938102590561680]";
+    assert!(failure::<Probes>("", steps).0.is_none());
+    let (found, _folder) = failure::<Probes>("", &format!("draws: separate\n{steps}"));
+    let yaml = std::fs::read_to_string(found.unwrap().folder.join("scenario.yaml")).unwrap();
+    assert!(yaml.contains("node_seed: 7\ndraws: separate\n"), "{yaml}");
+}
+
+/// Fails with any two requests.
+#[derive(Default)]
+struct Pairs;
+
+impl System for Pairs {
+    type Actor = Probe;
+    const VERBS: &[Verb<String>] = <Probes>::VERBS;
+
+    fn config(_: &NodeId) {}
+
+    fn check(&mut self, cluster: &Cluster<Probe>) -> Result<(), Violation> {
+        if cluster.history().len() > 1 { Err(Violation::new("pair", "")) } else { Ok(()) }
+    }
+}
+
+#[test]
+fn shrinking_keeps_the_numbers_of_requests_apart() {
+    let found = failure::<Pairs>("", "nodes: a\ntimeline: [1s do a 500, 2s do a 900]").0.unwrap();
+    assert_eq!(found.steps, ["1s do a 1", "2s do a 2"]);
+}
