@@ -6,7 +6,7 @@ use std::time::Duration;
 use crate::parts::draws::{Draws, readable};
 use crate::parts::storm::Storm;
 use crate::parts::suggest::instead;
-use crate::system::Fault;
+use crate::system::{Fault, System};
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Eq, PartialOrd, Ord)]
 pub(crate) enum Density {
@@ -40,9 +40,9 @@ pub(crate) struct Gusts {
 }
 
 impl Density {
-    pub fn of(seed: u64) -> Density {
+    pub fn of<S: System>(seed: u64) -> Density {
         // Not drawn, because all seeds of a family must be aimed.
-        if seed % 4 >= 2 {
+        if seed % 4 >= 2 && has_blows::<S>() {
             return Density::Aimed;
         }
         Draws::of(seed, "density").weighted(&[
@@ -104,6 +104,12 @@ impl Density {
                 .map(|it| draws.chance(percent) && faults.contains(&it));
         Some(Storm { loses, duplicates, delays, restarts, gaps: gaps.map(Duration::from_millis) })
     }
+}
+
+/// Whether an adversary could do anything to this system.
+fn has_blows<S: System>() -> bool {
+    let blows = [Fault::Partition, Fault::Loss, Fault::Duplicate, Fault::Delay, Fault::Crash, Fault::Pause];
+    !S::VERBS.is_empty() || blows.iter().any(|fault| S::FAULTS.contains(fault))
 }
 
 impl Gusts {

@@ -170,7 +170,7 @@ impl<'a> Sweep<'a> {
 
     /// The scenario of a seed, and its run if that was needed to find the scenario.
     fn scenario<S: System>(&self, seed: u64) -> Result<SeedRun, String> {
-        let found = match (&self.written, self.options.density.unwrap_or_else(|| Density::of(seed))) {
+        let found = match (&self.written, self.options.density.unwrap_or_else(|| Density::of::<S>(seed))) {
             (Some(written), _) => Ok((Scenario { seed, ..written.clone() }, None)),
             (None, Density::Aimed) => {
                 AimedRun::of_seed::<S>(&self.families, seed).map(|run| (run.scenario.clone(), Some(run)))

@@ -10,7 +10,7 @@ use crate::probe::{Probe, Probes, play, sweep};
 
 const MILLI: Duration = Duration::from_millis(1);
 
-/// Turns for 3 ms after each two seconds, and jams if two clients come just then.
+/// Turns for 3 ms after each two seconds, and jams if three clients come just then.
 struct Door {
     is_turning: bool,
     visitors: u32,
@@ -68,7 +68,7 @@ impl System for Doors {
     }
 
     fn check(&mut self, cluster: &Cluster<Door>) -> Result<(), Violation> {
-        match cluster.actors().find(|(_, door)| door.visitors > 1) {
+        match cluster.actors().find(|(_, door)| door.visitors > 2) {
             Some((id, _)) => Err(Violation::new("jammed", format!("{id} at {:?}", cluster.now()))),
             None => Ok(()),
         }
@@ -88,7 +88,7 @@ fn failure<S: System>(arguments: &str, yaml: &str) -> (Option<Failure>, tempfile
 fn requests_meet_a_short_state_that_chance_misses() {
     assert!(failure::<Doors>("seeds=0..100 density=storm", "").0.is_none());
     let found = failure::<Doors>("seeds=0..100", "").0.unwrap();
-    assert_eq!(found.steps.len(), 2, "{:?}", found.steps);
+    assert_eq!(found.steps.len(), 3, "{:?}", found.steps);
 }
 
 #[test]
@@ -138,7 +138,8 @@ fn the_seed_of_a_start_does_not_depend_on_earlier_restarts() {
 #[test]
 fn a_kept_scenario_with_a_node_seed_keeps_its_random_numbers() {
     // The reply is the one that release 0.1.10 gives.
-    let steps = "nodes: a\nnode_seed: 7\ntimeline: [1s crash a, 2s restart a, 3s do a seed is 6695938102590561680]";
+    let steps =
+        "nodes: a\nnode_seed: 7\ntimeline: [1s crash a, 2s restart a, 3s do a seed is 6695938102590561680]";
     assert!(failure::<Probes>("", steps).0.is_none());
     let (found, _folder) = failure::<Probes>("", &format!("draws: separate\n{steps}"));
     let yaml = std::fs::read_to_string(found.unwrap().folder.join("scenario.yaml")).unwrap();
