@@ -216,7 +216,10 @@ pub(super) fn subjects(story: &Scenario) -> Vec<Subject> {
 }
 
 fn value(story: &Scenario, key: &[u8]) -> Option<Subject> {
-    let data = match story.config.policies.of(&Key::new(key.to_vec()).ok()?) {
+    let stored = Key::new(key.to_vec()).ok()?;
+    let data = match story.config.policies.of(&stored) {
+        // A node rightly refuses to start if a key that becomes a counter is no number.
+        _ if story.last_policies().of(&stored) == Policy::Counter => &COUNTER,
         Policy::Lww if key.starts_with(cells::PREFIX.as_bytes()) => &CELL,
         Policy::Lww => &STRING,
         Policy::Counter => &COUNTER,

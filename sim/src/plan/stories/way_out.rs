@@ -29,6 +29,8 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
             Step::Cut { .. } => was_cut = true,
             // A later node may never have reached its only seed node.
             Step::Leave(node) if was_cut && story.nodes == [node.clone()] => return false,
+            // The shops do not take back an empty hub that they have removed. It needs `reknit members join`, which is no step.
+            Step::Wipe(node) if !members.contains(node) && is_only_dialled(story, node) => return false,
             // Without this delete, the data may never fit on the disk.
             Step::Delete { node, .. } | Step::Call { node, .. }
                 if is_delete(&timed.step) && crashed.contains(node) && story.config.disk_size.is_some() =>
@@ -81,6 +83,11 @@ fn is_delete(step: &Step) -> bool {
     let Step::Call { call, .. } = step else { return matches!(step, Step::Delete { .. }) };
     let is_del = |words: &Vec<String>| words.first().is_some_and(|name| name == "DEL");
     matches!(&call.kind, CallKind::Redis(commands) if commands.iter().any(is_del))
+}
+
+fn is_only_dialled(story: &Scenario, node: &String) -> bool {
+    let mut links = story.sites.links.iter();
+    story.sites.are_used() && !links.any(|it| it.ends[0] == *node || it.is_mutual && it.ends[1] == *node)
 }
 
 /// Whether the links between sites join these members. The last hub may have left.
