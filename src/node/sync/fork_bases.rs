@@ -20,7 +20,15 @@ pub(super) struct BaseSearch(BTreeMap<NodeId, u32>);
 impl<S: Storage> Node<S> {
     pub(super) fn search_fork_bases(&mut self) -> Result<(), StorageError> {
         if std::mem::take(&mut self.cx.replica.has_fork_base_changed) {
-            self.sync.bases.0 = self.cx.membership.reachable().into_iter().map(|peer| (peer, 0)).collect();
+            // The collector keeps a late delete until a session with each member has ended, also with one that is down
+            // just now (regression `late_delete_of_a_history`, seed 3 of the full world).
+            let members = &self.cx.membership;
+            let peers = if self.cx.replica.late_delete_at.is_some() {
+                members.counted()
+            } else {
+                members.reachable()
+            };
+            self.sync.bases.0 = peers.into_iter().map(|peer| (peer, 0)).collect();
         }
         for (peer, mut attempts) in std::mem::take(&mut self.sync.bases.0) {
             let (is_running, last) = self.sync.sessions.status(&peer);
