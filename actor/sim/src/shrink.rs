@@ -109,7 +109,9 @@ impl<S: System> Shrinker for Search<'_, S> {
         while !self.has_hung
             && let Some(seed) = self.attempts.next_seed(&text, self.best.seed, among)
         {
-            if self.fails_with(&candidate, seed) {
+            // A simpler story may fail much later than the best one, as with one very late message. So it gets its whole run.
+            let outcome = play::<S>(&Scenario { seed, ..candidate.clone() }, false);
+            if self.is_the_failure(&outcome, candidate.end()) {
                 self.adopt(candidate, seed);
                 return true;
             }
@@ -184,7 +186,7 @@ impl<'a, S: System> Search<'a, S> {
         }
     }
 
-    /// A run ends early if the failure is long overdue. Most of its events would otherwise be those of a settled cluster.
+    /// A probe ends early if the failure is long overdue. Most of its events would otherwise be those of a settled cluster.
     fn options(&self, last_step: Duration) -> PlayOptions {
         let until = (last_step + SECOND + S::RUN_TIME / 10).saturating_add(self.delay.saturating_mul(2));
         PlayOptions { until: Some(until), ..PlayOptions::default() }
