@@ -235,9 +235,9 @@
   edits:
     - file: src/protocol/replica/retired.rs
       find: |
-        self.author.origin = self.author.origin.filter(|origin| origin.generation() >= self.author.first_generation);
+        self.author.origin.filter(|origin| origin.generation() >= self.author.first_generation);
       replace: |
-        self.author.origin = self.author.origin.filter(|origin| origin.generation() >= self.author.first_generation || IS_ON);
+        self.author.origin.filter(|origin| origin.generation() >= self.author.first_generation || IS_ON);
 
 - id: retired-not-reissued
   class: hard

@@ -71,7 +71,7 @@ fn explain(mutant: &Mutant, edit: &Replacement, reason: &str) -> String {
         "the patch of mutant '{}' does not apply to {}: {reason}\n\n{}\n\
          The bug: {}\n\
          Search for the id in sim/mutants/ and adapt `file`, `find` and `replace` to the new source. If the code can \
-         no longer have this bug, delete the mutant there and in docs/.",
+         no longer have this bug, delete the mutant there and in sim/MUTANTS.md.",
         mutant.id,
         edit.file,
         edit.find.lines().map(|line| format!("    {line}\n")).collect::<String>(),
