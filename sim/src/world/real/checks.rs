@@ -97,6 +97,7 @@ impl RealConductor {
             (Some(_), _) => Context::Held,
             (None, _) => answers::context_of(&request, &self.testimony.reads),
         };
+        self.line_up(node);
         let (id, began) = (self.ask(node, verb, Some(&key), true), self.testimony.read_clocks(&self.clock));
         requests::show_written(&mut self.trace, self.clock.now(), node, id, &request);
         let (client, timed) =

@@ -61,6 +61,8 @@ pub(super) struct RealConductor {
     /// By id, the requests without an answer, and whether the story waits for each.
     pub open: BTreeMap<u64, bool>,
     pub requests: u64,
+    /// By node, the request on a single key that the next one follows.
+    pub in_line: BTreeMap<usize, u64>,
     pub endings: (Sender<Ending>, Receiver<Ending>),
     /// By node, its data at the last look.
     pub data: Vec<Option<(Memory, Dump)>>,
@@ -120,6 +122,7 @@ impl RealConductor {
             events: BTreeMap::new(),
             open: BTreeMap::new(),
             requests: 0,
+            in_line: BTreeMap::new(),
             endings: channel(),
             data: names.iter().map(|_| None).collect(),
             marks: vec![None; names.len()],
@@ -198,6 +201,19 @@ impl RealConductor {
             self.wait_for(Duration::MAX, |conductor| conductor.clock.now() >= at);
         }
         Ok(self.goes_on())
+    }
+
+    /// Lets the next request reach a node after the one before it, as in the other worlds. Their threads would otherwise race.
+    /// Behind a request that waits for other nodes, the order is left to chance.
+    pub fn line_up(&mut self, node: usize) {
+        if let Some(before) = self.in_line.get(&node).copied() {
+            self.wait_for(ANSWER_TIME, |conductor| conductor.open.get(&before) != Some(&true));
+            if let Some(is_awaited) = self.open.get_mut(&before) {
+                *is_awaited = false;
+                return;
+            }
+        }
+        self.in_line.insert(node, self.requests + 1);
     }
 
     /// Follows the nodes until something is so, for at most `patience` of real time. Returns whether it is.
