@@ -13,10 +13,11 @@ pub mod replay;
 mod rows;
 mod writes;
 
-pub use account::{AccountLine, ValueAccount};
-pub use cast::{KnownCast, TrueWrite, span_text, value_text, write_id};
+// `Account`, `Cast` and `KeyFacts` are former names.
+pub use account::{AccountLine, ValueAccount, ValueAccount as Account};
+pub use cast::{KnownCast, KnownCast as Cast, TrueWrite, span_text, value_text, write_id};
 pub use elements::explain;
-pub use facts::{FactsOfKey, RowFacts};
+pub use facts::{FactsOfKey, FactsOfKey as KeyFacts, RowFacts};
 pub use lacks::{Lack, lacks};
 
 #[cfg(test)]

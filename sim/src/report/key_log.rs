@@ -242,7 +242,7 @@ impl KeyLog {
         self.rows.keys().map(|row| row.owner().unwrap_or_else(|| row.clone())).collect()
     }
 
-    /// What a node has and has met of one row at a moment.
+    /// The versions of one row that a node holds or has met at a moment.
     pub fn row_facts(&self, key: &Key, node: usize, at: Duration) -> RowFacts {
         let Some(row) = self.row(key, node) else { return RowFacts::default() };
         let changes = &row.changes[..row.changes.partition_point(|(since, _)| *since <= at)];

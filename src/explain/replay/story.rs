@@ -28,7 +28,7 @@ pub struct ReplayOptions {
     pub element: Option<Vec<u8>>,
     /// Whether other values take the place of the true ones.
     pub hides_values: bool,
-    /// What the caller could not find out, each as a sentence.
+    /// The facts that the caller could not find out, each as a sentence.
     pub unknown: Vec<String>,
 }
 

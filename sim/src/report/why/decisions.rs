@@ -86,7 +86,7 @@ impl Inquiry<'_> {
         let row = log.row_facts(key, author, at);
         let mut known =
             Vec::from_iter(row.held.into_iter().chain(row.met).filter(|it| write_id(it) != write_id(write)));
-        // What lost to one of these was told then.
+        // The versions that lost to one of these were told then.
         if let Some(latest) = order::greatest(&known).cloned() {
             let all = log
                 .family(key)

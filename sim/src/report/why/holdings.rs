@@ -12,7 +12,7 @@ const CELL_CHARACTERS_MAX: usize = 28;
 /// With more nodes, a table would not fit on a screen.
 const COLUMNS_MAX: usize = 8;
 
-/// What a read of each key returns at each node: a head, and at most `keys_max` rows. The keys that differ come first.
+/// The result of a read of each key at each node: a head, and at most `keys_max` rows. The keys that differ come first.
 pub fn holdings(inquiry: Inquiry<'_>, at: Duration, keys_max: usize) -> Vec<String> {
     let (log, names) = (&inquiry.recording.log, &inquiry.recording.names);
     let nodes = 0..names.len().min(COLUMNS_MAX);

@@ -18,7 +18,7 @@ use crate::scenario::calls::{ApplyPart, CallKind, Guard, PartAction};
 /// The most keys that `/kv` and `/changes` both put on a page.
 const PAGE_MAX: usize = 500;
 
-/// What the clients of a run remember between their calls.
+/// The state that the clients of a run keep between their calls.
 #[derive(Clone, Default)]
 pub(super) struct CallerMemory(Arc<Mutex<RealClientMemory>>);
 

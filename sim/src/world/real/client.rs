@@ -152,7 +152,7 @@ impl HttpAnswer {
             .collect()
     }
 
-    /// What a write with `saw=last` sends after this read.
+    /// The header that a write with `saw=last` sends after this read.
     pub fn seen(&self) -> Option<SeenHeader> {
         let heads = Vec::from_iter(self.heads().iter().map(|uuid| format!("\"{uuid}\"")));
         let context = self.header("x-reknit-context").map(|context| ("X-Reknit-Context", context.to_owned()));

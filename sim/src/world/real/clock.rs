@@ -94,7 +94,7 @@ impl StoryClock {
         self.publish()
     }
 
-    /// What the clock of a node shows, in milliseconds.
+    /// The time on the clock of a node, in milliseconds.
     pub fn wall(&self, node: usize) -> u64 {
         let NodeClock { lead, tick, frozen, .. } = self.nodes[node];
         let running = START + self.now().as_nanos() as i64 + lead;

@@ -41,7 +41,7 @@ pub(super) enum Power {
     Left,
 }
 
-/// What all nodes of a run share.
+/// The program and the logs that all nodes of a run share.
 pub(super) struct Launcher {
     pub program: PathBuf,
     pub preload: PathBuf,
