@@ -11,6 +11,7 @@ use super::key::Key;
 use super::key_scope::KeyScope;
 use super::member::NodeId;
 use super::placement::PartitionId;
+use super::sent_duration;
 use super::time::Instant;
 
 /// Maximum size of a call or an answer, in bytes.
@@ -89,6 +90,7 @@ pub struct CallPiece {
     pub(crate) number: u64,
     pub(crate) is_answer: bool,
     /// The random name of the called process, and a recent time of its clock. A caller without one asks for it.
+    #[serde(default, deserialize_with = "sent_duration::in_ticket")]
     pub(crate) ticket: Option<(u64, Duration)>,
     /// The number of bytes that the sender has received.
     pub(crate) received: u32,

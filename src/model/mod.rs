@@ -37,6 +37,7 @@ pub(crate) mod release;
 pub mod request;
 mod request_form;
 pub mod row;
+pub(crate) mod sent_duration;
 mod status;
 pub mod range_digest;
 pub mod steps;

@@ -19,6 +19,7 @@ use super::notice::Notice;
 use super::offer::{OfferTable, RedisOffer};
 use super::placement::PartitionId;
 use super::procedure::Procedure;
+use super::sent_duration;
 use super::steps::{AtomicStep, StepCondition, StepOutcome};
 use super::time::{Instant, Stamp};
 use super::timing::Timing;
@@ -105,12 +106,14 @@ pub enum Request {
         /// The media type of the bytes.
         content_type: String,
         /// Lifetime of the value, counted from the timestamp of the write.
+        #[serde(default, deserialize_with = "sent_duration::optional")]
         ttl: Option<Duration>,
         /// The write happens only if this condition holds.
         condition: Condition,
         /// The required durability.
         ack: Ack,
         /// Maximum time to wait for `ack`.
+        #[serde(deserialize_with = "sent_duration::plain")]
         timeout: Duration,
     },
     /// Writes bytes from an offset on. Only for keys of the policy `history`.
@@ -128,6 +131,7 @@ pub enum Request {
         /// The required durability.
         ack: Ack,
         /// Maximum time to wait for `ack`.
+        #[serde(deserialize_with = "sent_duration::plain")]
         timeout: Duration,
     },
     /// Adds an integer to a key. Below cluster level 3, only for keys of the policy `counter`.
@@ -150,6 +154,7 @@ pub enum Request {
         /// The required durability.
         ack: Ack,
         /// Maximum time to wait for `ack`.
+        #[serde(deserialize_with = "sent_duration::plain")]
         timeout: Duration,
     },
     /// Reads one key in a turn of the node. The API usually reads from durable snapshots instead.
@@ -164,6 +169,7 @@ pub enum Request {
         /// The number of nodes that must answer, including this one.
         asked: Ack,
         /// Maximum time to wait for their answers.
+        #[serde(deserialize_with = "sent_duration::plain")]
         timeout: Duration,
     },
     /// Returns how this node decided between versions of a key.

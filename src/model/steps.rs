@@ -9,6 +9,7 @@ use serde::{Deserialize, Serialize};
 use super::amount::Amount;
 use super::key::Key;
 use super::lifetime::Lifetime;
+use super::sent_duration;
 use super::version::{Version, VersionId};
 
 /// Maximum number of steps in one request.
@@ -57,6 +58,7 @@ pub enum StepAction {
         /// The media type of the bytes.
         content_type: String,
         /// Lifetime of the value.
+        #[serde(default, deserialize_with = "sent_duration::optional")]
         ttl: Option<Duration>,
     },
     /// Deletes the key.

@@ -270,7 +270,15 @@ fn vote_message() -> impl Strategy<Value = Message> {
             Message::Claim(Box::new(ClaimNote { nonce, seen: dot.map(|dot| [dot].into_iter().collect()) }))
         }),
         (0_u64..3, any::<(bool, u32, u32)>()).prop_map(|(number, (is_answer, received, offset))| {
-            Message::Call(Box::new(CallPiece { number, is_answer, received, offset, ..Default::default() }))
+            let ticket = is_answer.then(|| (number, std::time::Duration::from_millis(offset.into())));
+            Message::Call(Box::new(CallPiece {
+                number,
+                is_answer,
+                ticket,
+                received,
+                offset,
+                ..Default::default()
+            }))
         }),
         (0_u64..3, any::<(u64, u64, u32, u64)>()).prop_map(|(run, (edition, wall, lost, asked))| {
             let question = Some(CheckupQuestion { run, asked: std::time::Duration::from_millis(asked) });

@@ -177,6 +177,45 @@ proptest! {
 }
 
 #[test]
+fn a_duration_whose_nanoseconds_make_a_second_is_rejected() {
+    use crate::model::keeper::CallPiece;
+    use crate::model::{Ack, Condition, Lifetime};
+    let (time, key) = (std::time::Duration::new(7, 999_999_999), golden_entry().key);
+    let forwarded =
+        |request| Message::ForwardedRequest(ForwardedRequest { number: 1, request: Box::new(request) });
+    let put = |ttl, timeout| Request::Put {
+        key: key.clone(),
+        value: Bytes::new(),
+        content_type: String::new(),
+        ttl,
+        condition: Condition::default(),
+        ack: Ack::Local,
+        timeout,
+    };
+    let lifetime = Lifetime::For(time);
+    for message in [
+        Message::Call(Box::new(CallPiece { ticket: Some((1, time)), ..CallPiece::default() })),
+        forwarded(put(Some(time), Default::default())),
+        forwarded(put(None, time)),
+        forwarded(Request::Read { key: key.clone(), asked: Ack::Local, timeout: time }),
+        forwarded(Request::Expire { key: key.clone(), lifetime, condition: Condition::default() }),
+    ] {
+        let open =
+            |bytes: &[u8]| open_alone(forge(PROTOCOL_VERSION, CODEC_BINCODE_FIXED, 0, kind(&message), bytes));
+        let mut bytes = payload(&message);
+        assert_eq!(open(&bytes), Ok(Some(message.clone())));
+
+        let at = bytes.windows(4).position(|it| it == 999_999_999_u32.to_le_bytes()).unwrap();
+        bytes[at..at + 4].copy_from_slice(&1_000_000_000_u32.to_le_bytes());
+
+        assert!(
+            matches!(open(&bytes), Err(WireError::Payload(text)) if text.contains("nanoseconds")),
+            "{message:?}"
+        );
+    }
+}
+
+#[test]
 fn frames_of_another_protocol_are_rejected_with_the_reason() {
     let message = Message::SyncEqual(SyncEqual { session: 1 });
     let bytes = payload(&message);

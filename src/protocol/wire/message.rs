@@ -9,6 +9,7 @@ use crate::model::keeper::{CallPiece, ClaimNote};
 use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::ranking::Burden;
+use crate::model::sent_duration;
 use crate::model::{
     Decision, Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request,
     RowDamage, Stamp, Version, WallTime,
@@ -135,6 +136,7 @@ pub struct CheckupNote {
 pub(crate) struct CheckupQuestion {
     pub run: u64,
     /// The monotonic clock of that run.
+    #[serde(deserialize_with = "sent_duration::plain")]
     pub asked: Duration,
 }
 
