@@ -11,6 +11,7 @@ use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::gc::histories;
 use crate::protocol::gc::resync::{CorruptPage, Resync};
 use crate::protocol::gc::retirement::Retirement;
+use crate::protocol::gc::waiting::{self, CollectorFacts, GcHindrances};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::wire::message::Handshake;
 use crate::storage::{DiskRoom, Storage, StorageError};
@@ -155,24 +156,25 @@ impl<S: Storage> Node<S> {
 
     /// Whether the replica cannot catch up before it has collected.
     fn must_collect_to_catch_up(&self) -> bool {
-        self.has_left_out() || self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room()
+        let still_lacks_room = self.space.room() >= DiskRoom::Short && self.cx.replica.has_lacked_room();
+        self.has_left_out() || still_lacks_room
     }
 
-    /// Whether the collector waits for rows that the replica lacks. A copy that has no room for them would wait for ever. It may
-    /// collect like any node that is behind, because it removes only versions that all members have seen.
-    fn awaits_missing_rows(&self) -> bool {
-        let awaits_copy = self.cx.replica.state().may_lack_keys() && !self.must_collect_to_catch_up();
-        awaits_copy || !self.cx.replica.damaged().is_empty()
-    }
-
-    /// Garbage-collects when that is due, unless the replica waits for rows, or resyncs and so may hold versions that others have deleted.
-    /// It also waits on a full disk, because removing a row takes space in the write-ahead log.
+    /// Garbage-collects when that is due. [`waiting`] has the reasons not to.
     pub(super) fn collect_garbage(&mut self) -> Result<(), StorageError> {
         if !is_due(self.deletes.collector.next_wakeup(), self.cx.now) {
             return Ok(());
         }
-        let has_gaps = self.awaits_missing_rows() && !self.deletes.collector.is_removing();
-        if self.deletes.resync.is_running() || has_gaps || !self.space.is_enough() {
+        let is_urgent = self.must_collect_to_catch_up();
+        let facts = CollectorFacts {
+            is_resyncing: self.deletes.resync.is_running(),
+            is_disk_full: !self.space.is_enough(),
+            may_lack_keys: self.cx.replica.state().may_lack_keys(),
+            has_damaged_rows: !self.cx.replica.damaged().is_empty(),
+            is_urgent,
+            is_removing: self.deletes.collector.is_removing(),
+        };
+        if !waiting::may_collect(facts) {
             self.deletes.collector.put_off(self.cx.now);
             return Ok(());
         }
@@ -180,22 +182,21 @@ impl<S: Storage> Node<S> {
             self.deletes.collector.on_stream(self.cx.now);
         }
         let removed = self.sync.take_removed_cells();
-        if self.cluster_level().has(Feature::CollectedHistories)
-            && self.settings.policies.rules().any(|(_, it)| it.is_history())
-        {
+        let has_histories = self.settings.policies.rules().any(|(_, policy)| policy.is_history());
+        if has_histories && self.cluster_level().has(Feature::CollectedHistories) {
             histories::index_removed(&mut self.cx.store, &removed)?;
         }
         self.deletes.collector.on_removed_by_peer(removed);
-        let is_urgent = self.must_collect_to_catch_up();
         self.deletes.collector.set_node_state(self.write_mode() == Mode::Normal, is_urgent);
-        let has_histories = self.settings.policies.rules().any(|(_, policy)| policy.is_history());
         self.deletes.collector.set_frees_histories(has_histories && self.frees_histories());
-        let is_reference = self.deletes.resync.is_reference(self.cx.now.mono);
-        // A collection ends all handshakes, so the data in the pipes would have to cross again.
-        let has_bulk = !is_urgent && self.links().has_any_bulk();
-        let awaits_evidence = !is_urgent && self.awaits_evidence();
-        let awaits_session = !is_urgent && (self.awaits_branch() || self.spreads_late_delete());
-        let must_wait = is_reference || has_bulk || awaits_evidence || awaits_session;
+        let hindrances = GcHindrances {
+            is_reference: self.deletes.resync.is_reference(self.cx.now.mono),
+            has_bulk: self.links().has_any_bulk(),
+            awaits_evidence: self.awaits_evidence(),
+            // These two also end the waits that are over, which an urgent collection leaves for later.
+            awaits_session: !is_urgent && (self.awaits_branch() || self.spreads_late_delete()),
+        };
+        let must_wait = waiting::must_wait(hindrances, is_urgent);
         self.deletes.collector.on_tick(&mut self.cx, &mut self.handshakes, must_wait)
     }
 

@@ -6,6 +6,7 @@
 mod cells;
 mod concurrent;
 mod import;
+mod late_edits;
 mod merging;
 mod news;
 mod parts;

@@ -9,11 +9,13 @@
 //! The results only inform operators. There is no timer, because probes wake a node often enough.
 
 mod clocks;
+mod reasons;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use self::clocks::{ClockLead, wrong_clocks};
+use self::reasons::{CheckupFacts, is_to_be_asked};
 use crate::model::{
     Feature, Instant, Member, MemberState, NodeId, Now, ProtocolRange, RowDamage, Stamp, Trouble, TroubleKind,
 };
@@ -108,8 +110,9 @@ impl Checkups {
         }
         let peer = self.peers.entry(from.clone()).or_default();
         peer.follow_run(run, cx.now.mono);
+        let is_unmeasured = is_ahead && peer.lead.is_none();
         // The peer may have forgotten this node, and its damage.
-        if is_ahead && peer.lead.is_none() || self.damage.is_any() {
+        if is_unmeasured || self.damage.is_any() {
             peer.ask(cx.now.mono);
         }
     }
@@ -174,7 +177,8 @@ impl Checkups {
         }
         let is_round = self.next_round <= cx.now.mono;
         let has_others = || cx.membership.others().any(|it| it.policies != cx.membership.me().policies);
-        if !cx.membership.me().has(Feature::Checkups) || self.peers.is_empty() && !is_round && !has_others() {
+        let may_ask_anyone = || is_round || !self.peers.is_empty() || has_others();
+        if !cx.membership.me().has(Feature::Checkups) || !may_ask_anyone() {
             return;
         }
         if is_round {
@@ -186,19 +190,22 @@ impl Checkups {
         let leads = Vec::from_iter(alive.iter().filter_map(|id| Some((id, self.peers.get(id)?.lead?))));
         let needs_witnesses = !wrong_clocks(&cx.membership.me().id, &leads, tolerance).is_empty();
         for id in &alive {
-            let is_turn = is_round && cx.out.links.via(id).is_none();
-            // No handshake tells that a member with other policies is new, or has restarted.
-            let is_unmet = !cx.membership.takes_data_from(id) && !self.peers.contains_key(id);
-            let is_turn = is_turn || is_unmet;
-            if is_turn || needs_witnesses {
-                self.peers.entry(id.clone()).or_default();
+            let known = self.peers.get(id);
+            let age_max = cx.out.links.ping_interval(id).map_or(FINDING_AGE_MAX, |it| it * FAR_PINGS);
+            let facts = CheckupFacts {
+                is_round,
+                is_neighbour: cx.out.links.via(id).is_none(),
+                has_other_policies: !cx.membership.takes_data_from(id),
+                is_known: known.is_some(),
+                has_finding: known.is_some_and(|peer| differs(peer) || peer.damage.is_any()),
+                is_answer_old: known.is_some_and(|peer| now.since(peer.answered) >= age_max),
+                needs_witnesses,
+                is_clock_known: known.is_some_and(|peer| peer.lead.is_some()),
+            };
+            if is_to_be_asked(facts) {
+                self.peers.entry(id.clone()).or_default().ask(now);
             }
             let Some(peer) = self.peers.get_mut(id) else { continue };
-            let age_max = cx.out.links.ping_interval(id).map_or(FINDING_AGE_MAX, |it| it * FAR_PINGS);
-            let is_old = (differs(peer) || peer.damage.is_any()) && now.since(peer.answered) >= age_max;
-            if is_turn || is_old || needs_witnesses && peer.lead.is_none() {
-                peer.ask(now);
-            }
             let knows_checkups = cx.membership.member(id).is_some_and(|it| it.has(Feature::Checkups));
             if knows_checkups && peer.open.as_mut().is_some_and(|(_, it)| is_attempt_due(it, cx, id)) {
                 self.send(cx, id, true, None);

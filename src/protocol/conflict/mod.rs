@@ -12,6 +12,7 @@
 //! - `history/laws_tests`: a view does not depend on the order of arrival, and truncation changes no view.
 
 pub mod admission;
+mod ballot_rule;
 pub(crate) mod cell;
 pub mod change;
 pub mod counter;

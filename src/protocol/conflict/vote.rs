@@ -17,6 +17,7 @@ use std::time::Duration;
 use rand::{Rng, RngExt};
 
 use crate::model::{ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Origin, Version};
+use crate::protocol::conflict::ballot_rule::{RivalFacts, keeps_ballot};
 use crate::protocol::conflict::decisions::header;
 use crate::protocol::conflict::{cell, order};
 use crate::protocol::membership::Membership;
@@ -243,16 +244,23 @@ impl Votes {
         out: &mut Outbox,
     ) {
         let Collision { key, held, came } = collision;
-        let is_mark = came.votes == 1 && self.level.has(Feature::Abstention);
+        let has_marks = self.level.has(Feature::Abstention);
+        let is_written = came.votes == 0;
+        let is_mark = came.votes == 1 && has_marks;
         let is_own_value = came.vote_winner == Some(held.dot);
-        if came.votes == 0 || is_mark && !is_own_value {
+        let is_marked_rival = is_mark && !is_own_value;
+        if is_written || is_marked_rival {
             let text = format!("{key}: {} and {} have the stamp {}", held.dot, came.dot, held.stamp);
             out.event(Level::Info, "collision", text);
         }
-        let is_first = self.polls.get(&key).is_none_or(|poll| poll.ballot.stamp != held.stamp);
         let leads = is_own_value || order::beats(&held, &came);
-        let loses_its_row = self.level.has(Feature::Abstention) && (came.votes == 0 || is_mark);
-        if self.rule == CollisionRule::Oldest || !is_first || leads && !loses_its_row {
+        let facts = RivalFacts {
+            has_ballot: self.polls.get(&key).is_some_and(|poll| poll.ballot.stamp == held.stamp),
+            is_held_leading: leads,
+            is_rival_uncounted: is_written || is_mark,
+            has_marks,
+        };
+        if self.rule == CollisionRule::Oldest || !keeps_ballot(facts) {
             return;
         }
         self.close(&key);

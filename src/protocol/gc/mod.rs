@@ -8,3 +8,4 @@ pub(crate) mod histories;
 mod polling;
 pub mod resync;
 pub mod retirement;
+pub(crate) mod waiting;

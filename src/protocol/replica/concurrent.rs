@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 
 use rand::Rng;
 
+use super::late_edits::{LateEditFacts, may_be_deleted};
 use super::{Arrival, Merged, Replica};
 use crate::model::{Causality, Dot, DotSet, Entry, Key, Now, Policy, Row, Strategy, Version, WallTime};
 use crate::protocol::conflict::history::shelving;
@@ -227,18 +228,22 @@ impl Replica {
         let is_held = |dot: Dot| held.binary_search_by_key(&dot, |held| held.dot).is_ok();
         for (entry, result) in entries.iter().zip(results).filter(|(_, result)| **result == Merged::Won) {
             let Version { dot, stamp, .. } = entry.version;
-            // Both sets contain all dots of a retired origin, also those that never arrived.
-            let was_collected = self.dots.collected.contains(dot) && self.dots.seen.contains(dot);
-            // A delete with a timestamp far ahead leaves no evidence.
-            let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
-            // A node that has removed a deleted branch keeps a later note about it for as long as the rival stays.
-            let names_rival = entry.version.side_note().is_some_and(|note| is_held(note.lacked));
-            // As in a resync, these strategies keep a branch that no member had seen before its delete was collected.
+            let counts_as_collected = self.dots.collected.contains(dot) && self.dots.seen.contains(dot);
             let keeps_branches =
                 matches!(self.policy(&entry.key).strategy(), Some(Strategy::PreferLocal | Strategy::Fail));
-            let is_late = was_collected && keeps_branches && !rows::has_seen(store, &self.dots.seen, dot)?;
-            let may_be_gone = was_collected && !names_rival && !is_late;
-            match may_be_gone && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?) {
+            let facts = LateEditFacts {
+                counts_as_collected,
+                // This reads the disk, so it is asked only where it matters.
+                was_seen: counts_as_collected
+                    && keeps_branches
+                    && rows::has_seen(store, &self.dots.seen, dot)?,
+                names_held_rival: entry.version.side_note().is_some_and(|note| is_held(note.lacked)),
+                keeps_branches,
+            };
+            // A delete with a timestamp far ahead leaves no evidence (regression `delete_of_a_history_from_the_far_future`).
+            let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
+            match may_be_deleted(facts) && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?)
+            {
                 true => deleted.push((&entry.version, result)),
                 false => others.push(entry.version.clone()),
             }

@@ -14,6 +14,7 @@ use crate::protocol::questions::{Asking, OpenQuestion};
 use crate::protocol::replication::batching::{batches, is_spared, size};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::push::WINDOW_BYTES_MAX;
+use crate::protocol::replication::reminders::{Reminder, ReminderFacts, reminder_for};
 use crate::protocol::wire::message::{Message, Push};
 use crate::storage::{Read, Storage, StorageError, rows};
 
@@ -289,8 +290,7 @@ impl Acks {
         pending
     }
 
-    /// A far peer gets the bytes from a push, a hub or a stream, and is only asked. So is any peer for a large value: one that
-    /// has missed the push is already pulling it.
+    /// Reminds a peer of the writes that it has not confirmed. `held` are those that the rows still have.
     fn push_again<S>(
         &self,
         cx: &mut Context<S>,
@@ -298,25 +298,28 @@ impl Acks {
         mut entries: Vec<Entry>,
         held: &BTreeSet<Dot>,
     ) {
-        let can_ask = cx.membership.me().has(Feature::Pipes);
-        // A link that is not measured yet may be thin, and its peer pulls these writes at the first meeting anyway.
-        let is_far = is_spared(cx, peer) || can_ask && cx.out.links.is_unmeasured(peer);
-        let is_replaced = |entry: &Entry| !held.contains(&entry.version.dot);
-        let is_only_asked =
-            |entry: &Entry| is_far || is_replaced(entry) || can_ask && size(entry) > REPEATED_BYTES_MAX;
-        entries.retain(|entry| can_ask || !is_replaced(entry));
+        let link = ReminderFacts {
+            can_ask: cx.membership.me().has(Feature::Pipes),
+            is_far: is_spared(cx, peer),
+            is_link_unmeasured: cx.out.links.is_unmeasured(peer),
+            ..ReminderFacts::default()
+        };
+        let reminder = |entry: &Entry| {
+            let is_replaced = !held.contains(&entry.version.dot);
+            reminder_for(ReminderFacts { is_replaced, is_large: size(entry) > REPEATED_BYTES_MAX, ..link })
+        };
         let mut asked = DotSet::default();
         for entry in &entries {
-            match &self.pending[&entry.version.dot].required {
-                Some(required) => asked.union(&required.all),
-                None if is_only_asked(entry) => _ = asked.insert(entry.version.dot),
-                None => {}
+            match (reminder(entry), &self.pending[&entry.version.dot].required) {
+                (Reminder::Nothing, _) | (Reminder::Push, None) => {}
+                (_, Some(required)) => asked.union(&required.all),
+                (Reminder::Ask, None) => _ = asked.insert(entry.version.dot),
             }
         }
         if !asked.is_empty() {
             cx.out.send(peer, Message::DurableRequest(asked));
         }
-        entries.retain(|entry| !is_only_asked(entry));
+        entries.retain(|entry| reminder(entry) == Reminder::Push);
         for entries in batches(entries) {
             cx.out.send(peer, Message::Push(Push { entries }));
         }

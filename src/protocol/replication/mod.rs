@@ -12,5 +12,6 @@ pub mod pull;
 pub mod push;
 pub mod quorum_join;
 pub mod read_repair;
+mod reminders;
 pub mod serve;
 pub(crate) mod stream_state;
