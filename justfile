@@ -100,7 +100,7 @@ bench *args:
     deploy/build
     target/optimized/bench "$@"
 
-# Play runs with known bugs, write their rows of sim/MUTANTS.md, fail if a bug is not found: just mutants | just mutants tie-keeps
+# Play runs with known bugs, write their rows of sim/MUTANTS.md, fail if a bug is not found: just mutants | just mutants tie-keeps | just mutants no-shrink
 [no-exit-message]
 mutants *ids:
     @cargo run --quiet --bin sim -- mutants "$@"
@@ -137,3 +137,8 @@ fuzz-all minutes="30":
 # Replay the committed fuzz inputs and variations of them, with stable Rust: just replay | just replay sync runs=10000
 replay *args:
     @cargo run --quiet --profile fuzz -p reknit-fuzz -p reknit-sim --bin replay -- "$@"
+
+# Renew the pictures of the README, in a real browser.
+pictures:
+    cargo build --quiet --bin reknit --bin sim
+    .ci/pictures target/debug/reknit target/debug/sim

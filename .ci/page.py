@@ -114,7 +114,7 @@ class Browser:
         """Saves the page as it is now: light, dark, and on a phone."""
         if not self.folder:
             return
-        for name, scheme, width, height in [("light", "light", 1400, 900), ("dark", "dark", 1400, 900), ("phone", "light", 390, 1200)]:
+        for name, scheme, width, height in [("light", "light", 1400, 570), ("dark", "dark", 1400, 900), ("phone", "light", 390, 1200)]:
             self.call("Emulation.setEmulatedMedia", features=[{"name": "prefers-color-scheme", "value": scheme}])
             self.call("Emulation.setDeviceMetricsOverride", width=width, height=height, deviceScaleFactor=1, mobile=name == "phone")
             time.sleep(0.3)
