@@ -320,7 +320,7 @@ def use_with_tokens(node, folder, browser):
             if token:
                 browser.see(f"document.getElementById('token').value = '{token}'; document.querySelector('#login button').click()")
             eventually(f"{word} of a guarded node", lambda: word in (browser.see(told) or "") and
-                       browser.see("document.getElementById('login').hidden") == (state == "token"))
+                       browser.see("document.getElementById('login')?.hidden") == (state == "token"))
             browser.screenshots(state)
     finally:
         process.kill()
