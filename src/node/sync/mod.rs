@@ -179,19 +179,22 @@ impl<S: Storage> Node<S> {
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds
     /// the difference.
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
-        let (mut moves, drops_histories) =
-            (Batch::default(), self.cluster_level().has(Feature::CollectedHistories));
+        let (mut moves, mut deletes) = (Batch::default(), Vec::new());
+        let drops_histories = self.cluster_level().has(Feature::CollectedHistories);
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,
             &self.sync.scrub_at,
             bytes_left,
             &mut moves,
-            |batch, key, versions| {
+            |key, versions| {
                 if drops_histories {
-                    histories::index_deleted(batch, key, versions);
+                    deletes.extend(histories::final_deletes(versions).map(|dot| (key.clone(), dot)));
                 }
             },
         )?;
+        for (key, dot) in deletes {
+            histories::index_delete(&self.cx.store, &mut moves, &key, dot)?;
+        }
         if !moves.is_empty() && self.space.is_enough() && self.space.room() == DiskRoom::Ample {
             self.cx.store.apply(moves)?;
         }

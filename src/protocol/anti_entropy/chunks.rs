@@ -187,7 +187,7 @@ impl Chunks {
     /// # Errors
     /// The storage failed.
     pub fn scrub(&mut self, store: &(impl Read + ?Sized), start: &[u8]) -> Result<Scrubbed, StorageError> {
-        self.scrub_part(store, start, &mut { usize::MAX }, &mut Batch::default(), |_, _, _| ())
+        self.scrub_part(store, start, &mut { usize::MAX }, &mut Batch::default(), |_, _| ())
     }
 
     /// Writes the digests that changed since the last save into `batch`.

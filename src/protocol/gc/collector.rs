@@ -513,6 +513,7 @@ impl Round {
         }
         let level = handshakes.level();
         for (key, dots) in by_history {
+            histories::record_far_delete(cx, level, &key, &dots)?;
             if let Some(twice) = &self.twice {
                 truncated += histories::truncate(cx, level, &key, &dots, twice)?;
             }

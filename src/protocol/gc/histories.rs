@@ -68,6 +68,26 @@ pub(super) fn drop_deleted(
     remove(cx, level, key, &row, &row.versions.iter().map(|version| version.dot).collect())
 }
 
+/// Records the delete of a history that is in the GC cut, and far ahead of the clock. A new member adopts the cut, and may never
+/// receive the delete. Its next write must still be the later one (regression `history_deleted_in_the_future_and_a_new_member`).
+pub(super) fn record_far_delete(
+    cx: &mut Context<impl Storage>,
+    level: ClusterLevel,
+    key: &Key,
+    in_cut: &[Dot],
+) -> Result<(), StorageError> {
+    if !level.has(Feature::CollectedHistories) || cx.membership.count() == 1 {
+        return Ok(());
+    }
+    let record = rows::recent(&cx.store, key)?;
+    let is_due = |it: &&Version| in_cut.contains(&it.dot) && cx.replica.clock().is_far(it.stamp, cx.now);
+    let deletes = record.versions().iter().filter(|it| it.deletes_history()).filter(is_due);
+    match deletes.map(|delete| delete.stamp).max() {
+        Some(stamp) if history::is_deleted(record.versions()) => evidence::record_in(cx, level, key, stamp),
+        _ => Ok(()),
+    }
+}
+
 /// Removes the edits below the delete of a history without waiting for any member, as a tombstone replaces its value.
 ///
 /// No view and no fingerprint depends on them. A member that forks below the delete has the ancestors of its branch, and a repair fetches these.
@@ -107,13 +127,24 @@ fn remove(
     Ok(removed.len() as u64)
 }
 
-/// Puts a deleted history into the index of the collector. At lower cluster levels, it has left that index.
-pub(crate) fn index_deleted(batch: &mut Batch, key: &Key, versions: &[Version]) {
-    if history::is_deleted(versions) {
-        for delete in versions.iter().filter(|version| version.deletes_history()) {
-            batch.put(Table::GcCandidates, rows::encode_dot(delete.dot), key.as_bytes());
-        }
+/// The deletes of a deleted history, and none of any other row.
+pub(crate) fn final_deletes(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
+    let is_deleted = history::is_deleted(versions);
+    versions.iter().filter(move |version| is_deleted && version.deletes_history()).map(|version| version.dot)
+}
+
+/// Puts such a delete into the index of the collector. At lower cluster levels, it has left that index.
+pub(crate) fn index_delete(
+    store: &impl Read,
+    batch: &mut Batch,
+    key: &Key,
+    dot: Dot,
+) -> Result<(), StorageError> {
+    // The scrub comes by again and again, and an idle node must not write (regression `scrub_passes_a_deleted_history`).
+    if store.get(Table::GcCandidates, &rows::encode_dot(dot))?.is_none() {
+        batch.put(Table::GcCandidates, rows::encode_dot(dot), key.as_bytes());
     }
+    Ok(())
 }
 
 /// Does the same for the histories with these dots, which a peer has removed.
@@ -121,7 +152,9 @@ pub(crate) fn index_removed(store: &mut impl Storage, removed: &DotSet) -> Resul
     let (mut batch, mut left) = (Batch::default(), INDEXED_MAX);
     for (origin, first, last) in removed.iter() {
         for (_, key) in rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, left)? {
-            index_deleted(&mut batch, &key, rows::record(store, &key)?.versions());
+            for dot in final_deletes(rows::record(store, &key)?.versions()) {
+                index_delete(store, &mut batch, &key, dot)?;
+            }
             left -= 1;
         }
         if left == 0 {

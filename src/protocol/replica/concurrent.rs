@@ -240,7 +240,7 @@ impl Replica {
                 names_held_rival: entry.version.side_note().is_some_and(|note| is_held(note.lacked)),
                 keeps_branches,
             };
-            // A delete with a timestamp far ahead leaves no evidence (regression `delete_of_a_history_from_the_far_future`).
+            // A delete with a timestamp far ahead may have left no evidence (regression `delete_of_a_history_from_the_far_future`).
             let is_far_delete = entry.version.deletes_history() && self.clock.is_far(stamp, now);
             match may_be_deleted(facts) && (is_far_delete || evidence::is_deleted(store, &entry.key, stamp)?)
             {

@@ -140,7 +140,7 @@ fn a_scrub_in_steps_follows_writes_and_finds_a_lost_row() {
         store.0.tables_mut().rows_mut(Table::Records).retain(|name, _| !is_lost || name != key(3).as_bytes());
         let mut step = |number: u32| {
             store.put(number % 2, 5000, 10 + u64::from(number));
-            store.1.scrub_part(&store.0, b"", &mut 1, &mut Batch::default(), |_, _, _| ()).unwrap().is_wrong
+            store.1.scrub_part(&store.0, b"", &mut 1, &mut Batch::default(), |_, _| ()).unwrap().is_wrong
         };
 
         assert_eq!((0..9).position(&mut step), is_lost.then_some(5));

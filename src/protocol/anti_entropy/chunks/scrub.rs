@@ -19,14 +19,14 @@ impl ScrubbedPart {
 
 impl Chunks {
     /// Like [`Chunks::scrub`], but stops once it has read `bytes_left`; the same chunk is then next. `moves` gets the changes
-    /// that put large values apart from their records. `visit` may add further ones for each row.
+    /// that put large values apart from their records. `visit` sees each row.
     pub(crate) fn scrub_part(
         &mut self,
         store: &(impl Read + ?Sized),
         start: &[u8],
         bytes_left: &mut usize,
         moves: &mut Batch,
-        visit: impl Fn(&mut Batch, &Key, &[Version]),
+        mut visit: impl FnMut(&Key, &[Version]),
     ) -> Result<Scrubbed, StorageError> {
         let start = self.start_of(start).to_vec();
         let (chunk, next, mut corrupt) = (self.range_of(&start), self.next(&start).to_vec(), Vec::new());
@@ -43,7 +43,7 @@ impl Chunks {
             if !walk.is_apart && self.by_start.saves_outlooks {
                 rows::move_apart(moves, &key, record.versions());
             }
-            visit(moves, &key, record.versions());
+            visit(&key, record.versions());
             *bytes_left = bytes_left.saturating_sub(record.versions().iter().map(Version::size).sum());
             if *bytes_left == 0 {
                 self.scrubbing = corrupt.is_empty().then_some(ScrubbedPart { chunk, last: key, digest });
