@@ -16,6 +16,8 @@ use crate::storage::format1::ConvertedState;
 const FILE: &str = "reknit.cluster";
 /// The state of a founder. Earlier releases refuse further fields in [`FILE`].
 const FOUNDING_FILE: &str = "reknit.founding";
+/// The seed node from which the identity stems. The file is gone within a minute after that node has become a member.
+const SOURCE_FILE: &str = "reknit.source";
 
 /// The identity in use, and its file. Cheap to clone. A change applies to all clones.
 #[derive(Clone, Debug)]
@@ -92,7 +94,10 @@ impl ClusterIdentity {
     ) -> io::Result<ClusterIdentity> {
         let stored = match read(&directory.join(FILE))? {
             Some(cluster) => {
-                Some(Belonging::stored(cluster, read(&directory.join(FOUNDING_FILE))?.flatten()))
+                let mut stored = Belonging::stored(cluster, read(&directory.join(FOUNDING_FILE))?.flatten());
+                // Without it, the node only refuses more.
+                stored.source = read(&directory.join(SOURCE_FILE)).unwrap_or_default();
+                Some(stored)
             }
             None => None,
         };
@@ -132,6 +137,11 @@ impl ClusterIdentity {
         let mut next = current.clone();
         change(&mut next);
         if let Some(directory) = &self.directory
+            && next.source != current.source
+        {
+            store_source(directory, &next)?;
+        }
+        if let Some(directory) = &self.directory
             && (next.cluster != current.cluster || next.founding != current.founding)
         {
             store(directory, &next)?;
@@ -156,6 +166,15 @@ fn store(directory: &Path, belonging: &Belonging) -> io::Result<()> {
         identity().and_then(|()| founding())
     } else {
         founding().and_then(|()| identity())
+    }
+}
+
+fn store_source(directory: &Path, belonging: &Belonging) -> io::Result<()> {
+    let path = directory.join(SOURCE_FILE);
+    match &belonging.source {
+        Some(source) => write(directory, SOURCE_FILE, source),
+        None if path.exists() => std::fs::remove_file(&path).map_err(|error| named(&path, &error)),
+        None => Ok(()),
     }
 }
 

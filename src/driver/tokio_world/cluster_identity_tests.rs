@@ -45,3 +45,25 @@ fn a_founder_remembers_its_unmet_seed_nodes() {
 
     assert_eq!([&near, &hub].map(|seed| start().belonging().shown_to(seed).is_provisional), [false, true]);
 }
+
+#[test]
+fn the_source_of_an_identity_is_stored_until_it_is_a_member() {
+    let folder = tempfile::tempdir().unwrap();
+    let [own, hub] = ["own:1", "hub:1"].map(|it| crate::model::Address::new(it).unwrap());
+    let name = |name| crate::model::NodeId::new(name).unwrap();
+    let start = || {
+        let place = OwnPlace::new(&name("own"), &own, std::slice::from_ref(&hub));
+        ClusterIdentity::open_with(folder.path(), |stored| match stored {
+            Some(stored) => stored.restarted(place),
+            None => Belonging::found(place, [1; 32]),
+        })
+        .unwrap()
+    };
+
+    start().update(|it| it.dialled(Comparison::Join, &hub, &name("hub"))).unwrap();
+    assert!(start().belonging().is_stranger_to(&hub));
+
+    start().update(|it| it.follow_members(|_| true)).unwrap();
+    assert!(!start().belonging().is_stranger_to(&hub));
+    assert!(!folder.path().join(SOURCE_FILE).exists());
+}

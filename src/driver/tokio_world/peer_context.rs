@@ -208,7 +208,11 @@ impl PeerContext {
     /// Takes over the cluster identity of a peer if this node joins its cluster.
     pub fn compared(&self, comparison: Comparison, peer: &Hello, dialled: Option<&Address>) {
         let addresses = [&peer.address, dialled.unwrap_or(&peer.address)];
-        if self.change_identity(|it| it.connected(comparison, &peer.cluster, &addresses)) {
+        let connect = |it: &mut Belonging| {
+            it.connected(comparison, &peer.cluster, &addresses);
+            dialled.inspect(|address| it.dialled(comparison, address, &peer.id));
+        };
+        if self.change_identity(connect) {
             let text = format!("joined cluster {} through node {}", peer.cluster.id, peer.id);
             tracing::info!(node = %self.me.id, event = "cluster-joined", "{text}");
             self.report(Level::Info, "cluster-joined", text);
@@ -217,13 +221,20 @@ impl PeerContext {
 
     /// The self-description for the node at `to`, and the member for which this node takes it. `named` is the name that it has given.
     pub fn hello_to(&self, to: &Address, named: Option<&NodeId>) -> (Hello, Option<Address>) {
+        let members = self.follow_members();
         let belonging = self.me.cluster.belonging();
-        let members = self.members.get().and_then(|read| read());
         let known = members.iter().flatten().find(|member| Some(&member.id) == named);
-        let is_stranger =
-            members.as_ref().is_some_and(Vec::is_empty) && self.registry().connected().is_empty();
+        let is_alone = members.as_ref().is_some_and(Vec::is_empty) && self.registry().connected().is_empty();
+        let is_stranger = is_alone || members.is_some() && belonging.is_stranger_to(to);
         let cluster = if is_stranger { belonging.shown_by_stranger_to(to) } else { belonging.shown_to(to) };
         (Hello { cluster, ..self.me.hello() }, belonging.expected_at(to, known))
+    }
+
+    /// Reads the member table, and shows it to the identity.
+    pub fn follow_members(&self) -> Option<Vec<Member>> {
+        let members = self.members.get().and_then(|read| read())?;
+        self.change_identity(|it| it.follow_members(|name| members.iter().any(|member| member.id == *name)));
+        Some(members)
     }
 
     /// Changes the identity of the cluster. Returns whether it has a new key; all connections are closed then.

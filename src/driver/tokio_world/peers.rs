@@ -212,6 +212,7 @@ async fn settle_identity(shared: Weak<PeerContext>) {
     loop {
         tokio::time::sleep(SETTLE_TIME).await;
         let Some(shared) = shared.upgrade() else { return };
+        shared.follow_members();
         if !shared.registry().connected().is_empty() {
             shared.change_identity(Belonging::settle);
         }

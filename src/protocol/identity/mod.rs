@@ -9,7 +9,8 @@
 //! - It meets one of its seed nodes for the first time, whichever side dials.
 //! - A peer has it as a seed node, and as a member with the same name and address. It has lost its disk then.
 //!
-//! A node that has never heard of another member belongs to nobody yet. It joins whatever cluster its seed nodes have now.
+//! A node that has never heard of another member belongs to nobody yet. It joins whatever cluster its seed nodes have now. So does one
+//! that has its identity from a seed node which has not become its member.
 
 mod credentials;
 #[cfg(feature = "server")]
@@ -28,7 +29,7 @@ pub const SETTLE_TIME: Duration = Duration::from_secs(60);
 /// The time after a start in which the node's own seed nodes go before a peer that takes it for a member.
 const SEEDS_FIRST_TIME: Duration = Duration::from_secs(10);
 
-/// The cluster of one node. `cluster` and `founding` are stored beside its data, and are in no backup.
+/// The cluster of one node. `cluster`, `founding` and `source` are stored beside its data, and are in no backup.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Belonging {
     pub(crate) cluster: ClusterCredentials,
@@ -36,6 +37,8 @@ pub struct Belonging {
     seeds: Vec<Address>,
     /// The address of a node whose cluster an operator has asked this node to join.
     pub(crate) wish: Option<Address>,
+    /// The seed node from which this node has its identity, until that one is a member.
+    pub(crate) source: Option<(Address, NodeId)>,
 }
 
 /// The state of a founder.
@@ -87,7 +90,7 @@ impl Belonging {
     }
 
     pub(crate) fn stored(cluster: ClusterCredentials, founding: Option<Founding>) -> Belonging {
-        Belonging { cluster, founding, seeds: Vec::new(), wish: None }
+        Belonging { cluster, founding, seeds: Vec::new(), wish: None, source: None }
     }
 
     /// A later start, perhaps with other settings.
@@ -100,7 +103,7 @@ impl Belonging {
         if let Some(founding) = &mut founding {
             founding.unmet.retain(|seed| own.seeds.contains(seed));
         }
-        Belonging { cluster: self.cluster, founding, seeds: own.seeds, wish: None }
+        Belonging { cluster: self.cluster, founding, seeds: own.seeds, wish: None, source: self.source }
     }
 
     /// The identity in use.
@@ -163,6 +166,25 @@ impl Belonging {
             founding.unmet.retain(|seed| !addresses.contains(&seed));
         }
         self.wish.take_if(|wish| addresses.contains(&&*wish));
+    }
+
+    /// This node has dialled the node with this name, with this result.
+    pub fn dialled(&mut self, comparison: Comparison, address: &Address, name: &NodeId) {
+        if comparison == Comparison::Join && self.seeds.contains(address) {
+            self.source = Some((address.clone(), name.clone()));
+        }
+    }
+
+    /// Whether this node is a stranger to the seed node at this address, although it has other members. That one may have lost its
+    /// disk before the two had exchanged their tables (regression `hub_is_lost_at_the_first_call`). It holds only right after
+    /// [`Belonging::follow_members`].
+    pub fn is_stranger_to(&self, address: &Address) -> bool {
+        self.source.as_ref().is_some_and(|(seed, _)| seed == address)
+    }
+
+    /// Must be called before each dial, and at the interval of [`SETTLE_TIME`].
+    pub fn follow_members(&mut self, is_member: impl Fn(&NodeId) -> bool) {
+        self.source.take_if(|(_, name)| is_member(name));
     }
 
     /// Ends the time in which any node with a lower id can replace this one.

@@ -107,3 +107,19 @@ fn a_member_of_an_established_cluster_joins_no_stranger_at_another_seed_address(
     node.connected(Comparison::Join, &cluster(1, false), &[&at("centre")]);
     assert_eq!(node.shown_to(&at("gone")).compare(&cluster(2, false), true), Comparison::Different);
 }
+
+#[test]
+fn a_node_is_a_stranger_to_the_source_of_its_identity_until_that_one_is_a_member() {
+    let own = || place("shop", "shop", &["centre", "other"]);
+    let (hub, mut node) = (NodeId::new("hub").unwrap(), Belonging::found(own(), [7; 32]));
+    node.connected(Comparison::Join, &cluster(1, false), &[&at("centre")]);
+    node.dialled(Comparison::Join, &at("centre"), &hub);
+    let mut node = node.restarted(own());
+
+    node.follow_members(|name| *name != hub);
+    assert_eq!(["centre", "other"].map(|host| node.is_stranger_to(&at(host))), [true, false]);
+
+    node.follow_members(|name| *name == hub);
+    node.follow_members(|_| false);
+    assert!(!node.is_stranger_to(&at("centre")));
+}

@@ -68,9 +68,13 @@ impl Identities {
         has_connection: bool,
     ) -> bool {
         let [address, dialled] = [from, to].map(|node| &nodes[node].config.advertise_address);
+        if let (Some(table), Some(own)) = (self.members.get(&from), self.on_disk.get_mut(&from)) {
+            own.follow_members(|name| table.others.contains_key(name));
+        }
         let known = self.members.get(&from).and_then(|table| table.others.get(&nodes[to].settings.id));
         let own = &self.on_disk[&from];
-        let is_stranger = self.knows_nobody(from) && !has_connection;
+        let is_stranger = self.knows_nobody(from) && !has_connection
+            || self.members.contains_key(&from) && own.is_stranger_to(dialled);
         let shown = if is_stranger { own.shown_by_stranger_to(dialled) } else { own.shown_to(dialled) };
         let expects = own.expected_at(dialled, known);
         let caller = Caller { cluster: &shown, address, expects: expects.as_ref() };
@@ -84,6 +88,7 @@ impl Identities {
         let theirs = self.on_disk[&to].cluster().clone();
         let comparison = shown.compare(&theirs, true);
         self.of(from).connected(comparison, &theirs, &[dialled]);
+        self.of(from).dialled(comparison, dialled, &nodes[to].settings.id);
         self.joined.extend(
             [(to, answer), (from, comparison)]
                 .into_iter()
