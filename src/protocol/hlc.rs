@@ -106,6 +106,11 @@ impl Hlc {
         self.steady.wall.after(now.mono.since(self.steady.mono))
     }
 
+    /// That time, if the wall clock has leapt ahead of it.
+    pub(crate) fn time_before_leap(&self, now: Now) -> Option<WallTime> {
+        Some(self.steady_time(now)).filter(|steady| now.wall > steady.after(STEP_MAX))
+    }
+
     /// The time to tell a peer. An idle clock stands still, so it is at least the wall clock less `drift_max`, which moves no sound clock on.
     pub(crate) fn told(&self, now: Now) -> Stamp {
         let millis = wall(now).millis.saturating_sub(self.drift_max.as_millis() as u64);

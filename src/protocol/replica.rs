@@ -338,7 +338,13 @@ impl Replica {
             version.causality = Causality::After(after);
         }
         if policy.keeps_concurrent() {
-            let state = self.state_for_write(now, replaced);
+            let mut state = self.state_for_write(now, replaced);
+            if policy == Policy::Siblings {
+                // The write replaces expired siblings on all nodes. After a leap of the clock, they may still live there
+                // (regression `sibling_beside_a_leap_after_a_restart`).
+                state.millis =
+                    self.clock.time_before_leap(now).map_or(state.millis, |time| time.0.min(state.millis));
+            }
             let mut version = merge::link(policy, state, saw, kind, version);
             if policy.is_history() && level.has(Feature::CollectedHistories) {
                 let was_collected = rows::evidence::may_name(store, KeyHash::of(&key))?;

@@ -68,7 +68,9 @@ impl<'a> Concurrent<'a> {
         };
         let now = cell.shares.iter().filter(is_concurrent).map(|share| share.at).fold(now, WallTime::max);
         let deadline = |state: &CellState| {
-            state.deadline.filter(|_| !states.iter().any(|other| changes_deadline(&other.cell, &state.cell)))
+            let is_replaced =
+                |other: &CellState| changes_deadline(&other.cell, &state.cell) || outlasts(other, state);
+            state.deadline.filter(|_| !states.iter().any(is_replaced))
         };
         Concurrent { states: states.iter().map(|state| (state, deadline(state))).collect(), now, cell }
     }
@@ -243,6 +245,16 @@ fn remove_tied_parts(cell: &mut Cell, states: &[CellState]) {
 fn changes_deadline(later: &Cell, earlier: &Cell) -> bool {
     let knows_base = later.base == earlier.base || later.base > earlier.base && earlier.is_touched();
     knows_base && later.has_touches_of(earlier) && !earlier.has_touches_of(later)
+}
+
+/// Whether `longer` has set a deadline for the same life as `early`, whose clock is so far behind that its concurrent deadline lies
+/// before that life. It would pass for the end of an earlier one (regression `persist_beside_a_deadline_before_the_counter`).
+fn outlasts(longer: &CellState, early: &CellState) -> bool {
+    let since = early.cell.since;
+    let is_same_life = (longer.cell.since, longer.cell.base) == (since, early.cell.base);
+    let is_concurrent = !early.cell.has_touches_of(&longer.cell);
+    let ends_before_it_began = early.deadline.is_some_and(|deadline| deadline <= since);
+    is_same_life && is_concurrent && ends_before_it_began && longer.deadline > Some(since)
 }
 
 /// Whether an increment counts both in `part` and in the join.
