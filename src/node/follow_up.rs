@@ -1,7 +1,7 @@
 //! After each input, the parts of a node react to what the others have found.
 //!
 //! ```text
-//! make room ▶ follow peers ▶ repair rows ▶ judge the replica ▶ serve what waits ▶ tidy up ▶ tell the cluster ▶ index
+//! make room ▶ follow peers ▶ repair rows ▶ judge the replica ▶ serve what waits ▶ tidy up ▶ follow own record ▶ index
 //! ```
 //!
 //! Each phase rests on the ones before it. Whatever it leaves for an earlier one waits for the next input.

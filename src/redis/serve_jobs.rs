@@ -64,9 +64,10 @@ pub(super) async fn run_as_keeper(
 
 /// Whether a keeper that has run no job sends its caller to another holder. Otherwise the caller asks it again.
 ///
-/// `needed` has the key at which each try failed, in order.
+/// A claim is unfit if the replica takes no writes, may lack keys, or is still catching up with a rival keeper. `needed` has the key
+/// at which each try failed, in order.
 pub(super) fn gives_up(claim: ClaimState, needed: &[Key]) -> bool {
-    // A keeper that holds its claim, and still fails at the same key each time, lacks rows that another holder may have.
+    // A keeper that holds its claim, and fails last at the key where it failed first, lacks rows that another holder may have.
     let has_failed_each_time = needed.len() == CLAIM_PAUSES.len();
     let is_stuck = has_failed_each_time && needed.first() == needed.last();
     claim == ClaimState::Unfit || is_stuck

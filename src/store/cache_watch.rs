@@ -1,15 +1,17 @@
-//! When is a cache measured again?
+//! When is a cache measured again? Its node follows the changes of its keys, which come in pages, and decides after each look at them.
 
-/// A round that is due waits for at most this many steps of changes.
+/// A measurement that is due waits for at most this many looks.
 const LOOKS_MAX: usize = 64;
 
 /// The result of one look at the changes of a cache.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(super) enum CacheLook {
-    /// No step has come.
+    /// No page has come.
     Nothing,
     /// Changes were missed.
     Reset,
+    /// A change has come, and the node's list of sizes is ten minutes old, and lacks expired elements that a renewal may have brought back.
+    OldList,
     /// Some changes, with more to come.
     Part,
     /// All changes so far.
@@ -20,16 +22,17 @@ pub(super) enum CacheLook {
 pub(super) enum CacheStep {
     Measure,
     LookAgain,
-    /// Waits until this node tells of a change. One that holds the keys misses none, so an idle cache asks no peer.
+    /// Waits until a key of the cache changes on this node. An idle cache thus sends no requests to peers.
     AwaitNews,
+    /// Waits for the page that was asked for.
     AwaitStep,
 }
 
 /// `may_exceed`: the last size and all writes since then are above the limit. `overdue_looks` counts the looks in that state.
 pub(super) fn step_after(look: CacheLook, may_exceed: bool, overdue_looks: usize) -> CacheStep {
     match look {
-        CacheLook::Reset => CacheStep::Measure,
-        // The rest of the changes may free space, but steady writers must not put the round off for ever.
+        CacheLook::Reset | CacheLook::OldList => CacheStep::Measure,
+        // The rest of the changes may free space, but steady writers must not put the measurement off for ever.
         CacheLook::Part if overdue_looks < LOOKS_MAX => CacheStep::LookAgain,
         _ if may_exceed => CacheStep::Measure,
         CacheLook::Part | CacheLook::Whole => CacheStep::AwaitNews,
@@ -54,6 +57,7 @@ mod tests {
             (Part, true, 63, LookAgain),
             (Part, true, 64, Measure),
             (Reset, false, 0, Measure),
+            (OldList, false, 0, Measure),
         ] {
             assert_eq!(
                 step_after(look, may_exceed, overdue_looks),

@@ -102,22 +102,21 @@ impl<'a> Evictor<'a> {
         loop {
             let step = self.feed.look().await?;
             let is_old = self.store.uptime().since(self.scanned_at) > PRUNED_AGE_MAX;
+            let mut has_old_list = false;
             for row in step.iter().flat_map(|step| step.rows.iter().chain(&step.elements)) {
                 let size = CacheRow::of(row);
                 bytes += size.as_ref().map_or(0, |size| size.size(&row.key));
-                if is_old && self.mirror.as_ref().is_some_and(|mirror| mirror.is_pruned) {
-                    self.mirror = None;
-                    return Ok(());
-                }
+                has_old_list |= is_old && self.mirror.as_ref().is_some_and(|mirror| mirror.is_pruned);
                 self.mirror = self.mirror.take().and_then(|mirror| mirror.with(&row.key, size));
             }
             let look = match step {
                 None => CacheLook::Nothing,
+                Some(_) if has_old_list => CacheLook::OldList,
                 Some(step) if step.is_reset => CacheLook::Reset,
                 Some(step) if step.is_whole => CacheLook::Whole,
                 Some(_) => CacheLook::Part,
             };
-            if look == CacheLook::Reset {
+            if matches!(look, CacheLook::Reset | CacheLook::OldList) {
                 self.mirror = None;
             }
             let may_exceed = bytes > self.limit;

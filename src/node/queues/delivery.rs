@@ -5,11 +5,11 @@
 pub(super) struct ArrivalFacts {
     /// Whether it answers a call of this node. Otherwise a peer calls.
     pub is_answer: bool,
-    /// This node has the writes that it names.
+    /// This node waits for none of the writes that it names: they are here or lost, or a replica that copies will ask its peers.
     pub has_writes: bool,
-    /// Its time is over, or its sender is down.
+    /// Its sender is down, or its time is over: a second for a call, and a minute without data for an answer.
     pub is_late: bool,
-    /// The keeper has declined the call.
+    /// It is an answer, and says that the keeper has declined the call.
     pub is_declined: bool,
     /// The link to the sender is slow, or full of bulk data.
     pub is_link_busy: bool,
@@ -23,7 +23,7 @@ pub(super) enum ArrivalStep {
     Deliver,
     /// The client asks the same keeper again.
     PutOff,
-    /// The client learns that the keeper is silent, or the caller that its call has not run.
+    /// A call is declined. For an answer, the client learns that the keeper is silent.
     GiveUp,
     Wait,
 }

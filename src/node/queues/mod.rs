@@ -5,9 +5,11 @@
 //! | Which node is asked? | `choice` |
 //! | May this replica hand out items? | `claims` |
 //! | Is a write here, coming or lost? | `fate` |
-//! | May a call run, or its answer reach the client? | `arrivals` |
+//! | May a call run, or its answer reach the client? | `delivery`, with the facts and time limits from `arrivals` |
 //! | Is the rest of a job in its other partitions? | `jobs` |
 //! | Which peers have a write? | `copies` |
+//!
+//! `gives_up` in `redis/serve_jobs.rs` decides when a keeper sends its caller to another holder.
 
 mod arrivals;
 mod choice;

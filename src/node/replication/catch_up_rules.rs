@@ -6,8 +6,9 @@ use crate::protocol::completeness::{Completeness, Testimony};
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct CopyFacts {
     pub is_partition: bool,
-    /// It has reached no replica of its partition that serves for 30 s.
+    /// For 30 s, it has not reached any serving replica of its partition.
     pub stands_in: bool,
+    /// It has begun to take writes, by this rule or on the word of an operator.
     pub took_writes: bool,
     /// A stream has brought all recent versions, or has ended.
     pub has_recent: bool,
@@ -15,7 +16,7 @@ pub(super) struct CopyFacts {
     pub equals_source: bool,
     /// No entry has arrived for 30 s.
     pub has_stalled: bool,
-    /// A member of the quorum is reachable.
+    /// A member of the quorum is reachable, or any member while there is no quorum.
     pub reaches_source: bool,
 }
 
@@ -31,6 +32,7 @@ pub(super) fn takes_writes(copy: CopyFacts) -> bool {
 
 /// Whether the whole log of one peer has all that this replica lacks. `is_reference`: this replica has resynced from it.
 pub(super) fn log_suffices(told: Testimony, own: Completeness, is_reference: bool) -> bool {
+    // A peer vouches if it has all keys, and belongs to the quorum.
     // Two sides may have resynced from each other. Each has what the other has removed, and neither vouches.
     let is_mutual = is_reference && told.state == Completeness::Resyncing && own == Completeness::Resyncing;
     told.vouches() || is_mutual

@@ -1,7 +1,11 @@
-//! When does a member keep its value as a ballot, after another one with the same timestamp has come?
+//! When does a member open a ballot for its value, after another one with the same timestamp has come?
+//!
+//! A *mark* is the leading value, written again with one vote: see [`vote`](super::vote).
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct RivalFacts {
+    /// `collision` is `oldest`, so nobody votes.
+    pub decides_by_age: bool,
     /// The member has a ballot for this timestamp already.
     pub has_ballot: bool,
     /// The held value wins by the order of versions, or the other version confirms it.
@@ -12,12 +16,13 @@ pub(super) struct RivalFacts {
     pub has_marks: bool,
 }
 
-pub(super) fn keeps_ballot(collision: RivalFacts) -> bool {
-    // A member votes for the value that it had first.
-    if collision.has_ballot {
+/// If so, the ballot still needs room. Without that, the member votes for the leader.
+pub(super) fn opens_ballot(collision: RivalFacts) -> bool {
+    // A member votes once, for the value that it had first.
+    if collision.decides_by_age || collision.has_ballot {
         return false;
     }
-    // A value that is behind leaves the row. So does a leader that a mark replaces. Any other leader is its own ballot.
+    // Only a value that leaves the row needs a ballot: one that is behind, or a leader that a mark replaces.
     let is_marked = collision.has_marks && collision.is_rival_uncounted;
     !collision.is_held_leading || is_marked
 }
@@ -32,13 +37,14 @@ mod tests {
         let leading = RivalFacts { is_held_leading: true, ..behind };
         for (collision, expected) in [
             (behind, true),
+            (RivalFacts { decides_by_age: true, ..behind }, false),
             (RivalFacts { has_ballot: true, ..behind }, false),
             (RivalFacts { has_marks: false, ..behind }, true),
             (leading, true),
             (RivalFacts { has_marks: false, ..leading }, false),
             (RivalFacts { is_rival_uncounted: false, ..leading }, false),
         ] {
-            assert_eq!(keeps_ballot(collision), expected, "{collision:?}");
+            assert_eq!(opens_ballot(collision), expected, "{collision:?}");
         }
     }
 }

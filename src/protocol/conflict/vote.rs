@@ -17,7 +17,7 @@ use std::time::Duration;
 use rand::{Rng, RngExt};
 
 use crate::model::{ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Origin, Version};
-use crate::protocol::conflict::ballot_rule::{RivalFacts, keeps_ballot};
+use crate::protocol::conflict::ballot_rule::{RivalFacts, opens_ballot};
 use crate::protocol::conflict::decisions::header;
 use crate::protocol::conflict::{cell, order};
 use crate::protocol::membership::Membership;
@@ -255,12 +255,13 @@ impl Votes {
         }
         let leads = is_own_value || order::beats(&held, &came);
         let facts = RivalFacts {
+            decides_by_age: self.rule == CollisionRule::Oldest,
             has_ballot: self.polls.get(&key).is_some_and(|poll| poll.ballot.stamp == held.stamp),
             is_held_leading: leads,
             is_rival_uncounted: is_written || is_mark,
             has_marks,
         };
-        if self.rule == CollisionRule::Oldest || !keeps_ballot(facts) {
+        if !opens_ballot(facts) {
             return;
         }
         self.close(&key);

@@ -12,7 +12,7 @@ pub(crate) struct CollectorFacts {
     pub has_damaged_rows: bool,
     /// It cannot catch up before it has collected.
     pub is_urgent: bool,
-    /// A round has added its cut to the collected dots, and has yet to record the evidence.
+    /// A collection is under way, and peers may already have heard of it.
     pub is_removing: bool,
 }
 
@@ -29,6 +29,7 @@ pub(crate) fn may_collect(replica: CollectorFacts) -> bool {
     // A copy without room would wait for ever (regression `small_disk_fills_during_the_first_copy`). It may collect like any
     // node that is behind, because it removes only versions that all members have seen.
     let awaits_copy = replica.may_lack_keys && !replica.is_urgent;
+    // It searches the lost versions by their dots, which must not count as collected meanwhile.
     !awaits_copy && !replica.has_damaged_rows
 }
 
@@ -46,7 +47,7 @@ pub(crate) struct GcHindrances {
     pub awaits_session: bool,
 }
 
-/// Whether a collection waits. The collector ends any such wait after a while.
+/// Whether a new collection waits, which it does for five minutes at most. The collector also lets running streams go on for 30 s.
 pub(crate) fn must_wait(hindrances: GcHindrances, is_urgent: bool) -> bool {
     // The peer would have to begin its resync again, which frees no room here.
     if hindrances.is_reference {
