@@ -189,7 +189,7 @@ pub struct NodeStatus {
     unreachable_seeds: Vec<UnreachableSeed>,
     #[schemars(with = "super::schemas::MemberRecord")]
     node: Member,
-    /// Whether the disk was full at the last write. The node then serves reads only, and retries by itself.
+    /// Whether the disk is full. The node then takes only writes that free space, or none, and recovers by itself.
     disk_full: bool,
     /// The reason why the cluster refuses this node as a member. The node then takes no writes, and keeps trying.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -177,7 +177,7 @@ fn node_registry(node: Option<(Examination, HealthLevel, Vec<PartitionView>)>) -
         ("peers_out_of_sync", "Peers that have seen other versions than this node", out_of_sync as u64),
         (
             "disk_full",
-            "Whether the disk is full, so that the node serves reads only",
+            "Whether the disk is full, so that the node takes only writes that free space, or none",
             status.disk_full.into(),
         ),
         ("quarantined", quarantined, status.quarantined.len() as u64),
