@@ -39,6 +39,10 @@ pub enum SimCommand {
     Verbose(Run),
     /// Play one run, and answer a question about it.
     Why(Run, WhyQuestion),
+    /// Like [`SimCommand::Mutants`], but it shrinks no run, and leaves the recorded table as it is.
+    MutantsUnshrunk(Vec<&'static str>),
+    /// Like [`SimCommand::Hunt`], but it shrinks no run.
+    HuntUnshrunk,
 }
 
 /// Options of a run or a sweep.
@@ -168,10 +172,17 @@ fn take_question(words: &mut Vec<String>) -> Result<Option<WhyQuestion>, String>
 fn parse_command(words: Vec<String>) -> Result<SimCommand, String> {
     let mut words = words.into_iter().peekable();
     if words.next_if(|word| word == "mutants").is_some() {
-        return Ok(SimCommand::Mutants(words.map(|word| mutant(&word)).collect::<Result<_, _>>()?));
+        let (no_shrink, ids): (Vec<_>, Vec<_>) = words.partition(|word| word == "no-shrink");
+        let ids = ids.iter().map(|id| mutant(id)).collect::<Result<_, _>>()?;
+        return Ok(if no_shrink.is_empty() {
+            SimCommand::Mutants(ids)
+        } else {
+            SimCommand::MutantsUnshrunk(ids)
+        });
     }
     if words.next_if(|word| word == "hunt").is_some() {
-        return Ok(SimCommand::Hunt);
+        let no_shrink = words.any(|word| word == "no-shrink");
+        return Ok(if no_shrink { SimCommand::HuntUnshrunk } else { SimCommand::Hunt });
     }
     if words.next_if(|word| word == "diff").is_some() {
         let traces: Vec<String> = words.collect();
@@ -287,7 +298,7 @@ pub fn help_scenario() -> String {
     let options: String = options.collect();
     format!(
         "Steps of a timeline, each after its time, as in '5s crash c':\n\n{}\nOptions of put and delete:\n\n{options}\n\
-         Checks:\n\n{checks}\nThe whole language: docs/scenarios.md\n",
+         Checks:\n\n{checks}\nThe whole language: docs/scenarios.md and scenarios/REFERENCE.md\n",
         help::verbs()
     )
 }
@@ -354,7 +365,7 @@ Exit status: 0 if all promises were kept, 1 if one was violated, 2 if the simula
 A single run writes its files to target/sim/SCENARIO-WORLD-SEED/: report.html for a browser, summary.json, trace.jsonl
 and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
 
-  just mutants [ID …]   mutation test: checks that known bugs are found
+  just mutants [ID …]   mutation test: checks that known bugs are found; with no-shrink, it is faster and records no rows
   just mutant ID …      runs the simulator with a known bug in the node; sim/MUTANTS.md lists them
   just measure [runs=KIND] [seconds=60] [seed=0] [ID …]
                         counts the hard mutants that generated runs find without their own scenarios; runs=drawn

@@ -16,6 +16,7 @@ use reknit_sim::args::{self, Run, SimCommand};
 use reknit_sim::diff;
 use reknit_sim::members::figures;
 use reknit_sim::mutants;
+use reknit_sim::mutants::hunt::Shrinking;
 use reknit_sim::partitions;
 use reknit_sim::plan::{self, Runs, catalogue};
 use reknit_sim::report::brief::Brief;
@@ -66,8 +67,10 @@ fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
         Ok(SimCommand::Run(options)) => run_or_sweep(&options, false),
         Ok(SimCommand::Verbose(options)) => run_or_sweep(&options, true),
         Ok(SimCommand::Why(options, question)) => answer(&options, &question),
-        Ok(SimCommand::Mutants(ids)) => test_mutants(&ids),
-        Ok(SimCommand::Hunt) => hunt(),
+        Ok(SimCommand::Mutants(ids)) => test_mutants(&ids, Shrinking::On),
+        Ok(SimCommand::MutantsUnshrunk(ids)) => test_mutants(&ids, Shrinking::Off),
+        Ok(SimCommand::Hunt) => hunt(Shrinking::On),
+        Ok(SimCommand::HuntUnshrunk) => hunt(Shrinking::Off),
         Err(text) => Err(anyhow::Error::msg(text)),
     };
     finish(result)
@@ -248,7 +251,12 @@ fn run_one(
 /// Shrinks a failed scenario and prints the result, to stderr if stdout has JSON.
 fn shrink_failure(options: &Run, scenario: &Scenario, seed: u64, signature: &str) -> Result<()> {
     let stop = stop_on_signal()?;
-    let shrunk = shrink::shrink_until(scenario, seed, options.world(), signature, &stop)?;
+    let mut shrunk = shrink::shrink_until(scenario, seed, options.world(), signature, &stop)?;
+    if shrunk.is_none()
+        && let Some(first) = shrink::first_signature(scenario, seed, options.world())?
+    {
+        shrunk = shrink::shrink_until(scenario, seed, options.world(), &first, &stop)?;
+    }
     let text = match shrunk {
         Some((shrunk, end)) => {
             let end = if stop.load(Ordering::Relaxed) {
@@ -313,20 +321,21 @@ fn stop_on_signal() -> Result<Arc<AtomicBool>> {
     Ok(stop)
 }
 
-/// Runs the mutation test with these mutants, or with all, and prints the kill table. Records it if all were found.
-fn test_mutants(ids: &[&'static str]) -> Result<ExitCode> {
-    let (table, is_good) = mutants::kill_table::table(ids, |line| eprintln!("{line}"))?;
+/// Runs the mutation test with these mutants, or with all, and prints the kill table. Records it if all were found
+/// and shrunk.
+fn test_mutants(ids: &[&'static str], shrinking: Shrinking) -> Result<ExitCode> {
+    let (table, is_good) = mutants::kill_table::table_with(ids, shrinking, |line| eprintln!("{line}"))?;
     print(&table)?;
-    if is_good {
+    if is_good && shrinking == Shrinking::On {
         mutants::kill_table::record(&table)?;
     }
     Ok(exit_code(is_good))
 }
 
 /// Searches for a run that finds the mutant of this process, and prints the result as JSON for [`test_mutants`].
-fn hunt() -> Result<ExitCode> {
+fn hunt(shrinking: Shrinking) -> Result<ExitCode> {
     let mutant = mutants::chosen().and_then(mutants::find);
-    print(&serde_json::to_string(&mutants::hunt::hunt(mutant)?)?)
+    print(&serde_json::to_string(&mutants::hunt::hunt_with(mutant, shrinking)?)?)
 }
 
 /// Replaces this process by one with the same arguments whose node contains this mutant.

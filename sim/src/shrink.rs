@@ -96,6 +96,16 @@ pub fn shrink(
     })
 }
 
+/// The signature of a run that ends at its first violation, as each run of the shrinker does. A whole run may name another one
+/// first, because the judge reads its answers only at the end.
+///
+/// # Errors
+/// The run could not be played.
+pub fn first_signature(scenario: &Scenario, seed: u64, world: WorldKind) -> Result<Option<String>, RunError> {
+    let seeded = Scenario { seed: Some(seed), ..scenario.clone() };
+    Ok(play(&seeded, world, RunOptions::default())?.map(|(violation, _)| violation.signature()))
+}
+
 /// Shrinks a run that failed with `signature`, unless `stop` is set earlier. Returns `None` if the failure does not repeat.
 ///
 /// # Errors

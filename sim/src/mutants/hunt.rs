@@ -50,14 +50,31 @@ pub struct Small {
 /// # Errors
 /// A scenario cannot be read, or a run cannot be played.
 pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
+    hunt_with(mutant, Shrinking::On)
+}
+
+/// Whether a hunt shrinks the run that it finds. That takes three quarters of its time.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub enum Shrinking {
+    /// The row of the mutant gets the size of the shrunk run.
+    On,
+    /// The hunt only shows that the mutant is found.
+    Off,
+}
+
+/// Like [`hunt`], with or without shrinking.
+///
+/// # Errors
+/// As for [`hunt`].
+pub fn hunt_with(mutant: Option<&Mutant>, shrinking: Shrinking) -> Result<Option<Kill>> {
     let began = run::wall_clock();
+    let failure = |scenario: &Scenario, seed| failure(scenario, seed, began, shrinking);
     let class = mutant.map_or(Class::Hard, |mutant| mutant.class);
     let ground = mutant.map_or(HuntingGround::Runs, |mutant| mutant.hunt);
     if let Some(name) = ground.random_runs() {
         let plan = plan::random_runs_named(name).expect("it names random runs");
-        let kill = (0..class.runs_max())
-            .find_map(|seed| failure(&plan(seed), seed, began).transpose())
-            .transpose()?;
+        let kill =
+            (0..class.runs_max()).find_map(|seed| failure(&plan(seed), seed).transpose()).transpose()?;
         return Ok(kill.map(|kill| Kill { scenario: Some(name.to_owned()), ..kill }));
     }
     match ground {
@@ -81,7 +98,7 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
                 continue;
             }
             let seed = scenario.seed.unwrap_or(1);
-            if let Some(kill) = failure(&plan::materialise(&scenario, seed), seed, began)? {
+            if let Some(kill) = failure(&plan::materialise(&scenario, seed), seed)? {
                 return Ok(Some(Kill { scenario: Some(name), ..kill }));
             }
         }
@@ -89,7 +106,7 @@ pub fn hunt(mutant: Option<&Mutant>) -> Result<Option<Kill>> {
     for seed in 0..class.runs_max() {
         let plan =
             if needs_placement { plan::random_run_with_placement(seed) } else { plan::random_run(seed) };
-        if let Some(kill) = failure(&plan, seed, began)? {
+        if let Some(kill) = failure(&plan, seed)? {
             return Ok(Some(kill));
         }
     }
@@ -124,23 +141,30 @@ fn failing_crash_point(seed: u64, began: Instant) -> Option<Kill> {
     Some(Kill { scenario: None, seed, signature, violation, seconds, small: None })
 }
 
-/// Plays one run in the fast world, and shrinks it if it fails.
-fn failure(scenario: &Scenario, seed: u64, began: Instant) -> Result<Option<Kill>> {
+/// Plays one run in the fast world.
+fn failure(scenario: &Scenario, seed: u64, began: Instant, shrinking: Shrinking) -> Result<Option<Kill>> {
     let options = RunOptions { stops_at_violation: true, ..RunOptions::default() };
     let outcome = run::run(scenario, seed, WorldKind::Fast, options)?;
     let Some(violation) = outcome.violations.first() else { return Ok(None) };
     let (seconds, signature) = (began.elapsed().as_secs_f64(), violation.signature());
-    let shrunk = shrink::shrink(scenario, seed, WorldKind::Fast, &signature, shrink::TIME_MAX)?;
+    let small = match shrinking {
+        Shrinking::On => Some(shrunk_size(scenario, seed, &signature)?),
+        Shrinking::Off => None,
+    };
+    let violation = violation.to_string();
+    Ok(Some(Kill { scenario: None, seed, signature, violation, seconds, small }))
+}
+
+fn shrunk_size(scenario: &Scenario, seed: u64, signature: &str) -> Result<Small> {
+    let shrunk = shrink::shrink(scenario, seed, WorldKind::Fast, signature, shrink::TIME_MAX)?;
     let shrunk =
         shrunk.with_context(|| format!("seed {seed} failed with {signature}, but passed when repeated"))?;
     shrunk.leave(&run::run_folder(&scenario.name, WorldKind::Fast, seed))?;
     let size = shrunk.sizes.1;
-    let small = Small {
+    Ok(Small {
         operations: size.operations,
         faults: size.faults,
         nodes: size.nodes,
         seconds: shrunk.wall.as_secs_f64(),
-    };
-    let violation = violation.to_string();
-    Ok(Some(Kill { scenario: None, seed, signature, violation, seconds, small: Some(small) }))
+    })
 }

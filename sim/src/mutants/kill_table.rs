@@ -7,7 +7,7 @@ use std::sync::Mutex;
 
 use anyhow::{Context, Result};
 
-use super::hunt::{Kill, Small};
+use super::hunt::{Kill, Shrinking, Small};
 use super::{ALL, Class, HuntingGround, Mutant, source};
 use crate::plan::RANDOM_PLACEMENT;
 
@@ -60,6 +60,18 @@ struct Hunted {
 /// # Errors
 /// The patched simulator cannot be built or started, or a hunt ended without a result.
 pub fn table(ids: &[&str], report: impl Fn(&str) + Sync) -> Result<(String, bool)> {
+    table_with(ids, Shrinking::On, report)
+}
+
+/// Like [`table`], with or without shrinking.
+///
+/// # Errors
+/// As for [`table`].
+pub fn table_with(
+    ids: &[&str],
+    shrinking: Shrinking,
+    report: impl Fn(&str) + Sync,
+) -> Result<(String, bool)> {
     report("compiling the simulator with all mutants");
     let program = source::build()?;
     let is_wanted = |mutant: &&Mutant| ids.is_empty() || ids.contains(&mutant.id.as_str());
@@ -69,7 +81,7 @@ pub fn table(ids: &[&str], report: impl Fn(&str) + Sync) -> Result<(String, bool
         loop {
             let next = queue.lock().expect("no thread panics with it").pop_front();
             let Some(mutant) = next else { return Ok(()) };
-            let mut kill = hunt_in_a_process(&program, Some(mutant))?;
+            let mut kill = hunt_in_a_process(&program, Some(mutant), shrinking)?;
             if let Some(words) = kill.as_ref().and_then(|kill| replay_words(mutant, kill))
                 && !passes_unmodified(&program, &words)?
             {
@@ -82,7 +94,7 @@ pub fn table(ids: &[&str], report: impl Fn(&str) + Sync) -> Result<(String, bool
     };
     let threads = std::thread::available_parallelism().map_or(1, std::num::NonZero::get);
     let unmodified = std::thread::scope(|scope| {
-        let unmodified = ids.is_empty().then(|| scope.spawn(|| hunt_in_a_process(&program, None)));
+        let unmodified = ids.is_empty().then(|| scope.spawn(|| hunt_in_a_process(&program, None, shrinking)));
         let threads: Vec<_> = (0..threads).map(|_| scope.spawn(work)).collect();
         threads.into_iter().try_for_each(|thread| thread.join().expect("a hunt does not panic"))?;
         unmodified.map(|thread| thread.join().expect("a hunt does not panic")).transpose()
@@ -106,9 +118,10 @@ pub fn table(ids: &[&str], report: impl Fn(&str) + Sync) -> Result<(String, bool
     Ok((text, is_good))
 }
 
-fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>) -> Result<Option<Kill>> {
+fn hunt_in_a_process(program: &Path, mutant: Option<&Mutant>, shrinking: Shrinking) -> Result<Option<Kill>> {
     let mut command = source::command(program, mutant.map(|mutant| mutant.id.as_str()));
-    let output = command.arg("hunt").stderr(Stdio::inherit()).output().context("cannot start the hunt")?;
+    command.arg("hunt").args((shrinking == Shrinking::Off).then_some("no-shrink"));
+    let output = command.stderr(Stdio::inherit()).output().context("cannot start the hunt")?;
     let text = String::from_utf8_lossy(&output.stdout);
     serde_json::from_str(&text).with_context(|| format!("the hunt ended with {}: {text}", output.status))
 }
