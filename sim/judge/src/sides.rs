@@ -2,8 +2,10 @@
 
 use std::time::Duration;
 
-use crate::case::Case;
+use crate::case::{Case, EVIDENCE_LEVEL};
+use crate::history::Policy;
 use crate::keys::Write;
+use crate::names::Limit;
 
 /// The level from which members note their sides, and those without a value abstain.
 const SIDES_LEVEL: u16 = 9;
@@ -36,7 +38,12 @@ impl<'a> Case<'a> {
         let facts = self.subject.facts;
         let may_tie = |put: &&Write| (put.stamps.0..=put.stamps.1).contains(&rival.stamps.0);
         let is_plain = facts.renewals.is_empty() && facts.string.adds.is_empty();
-        if !is_plain || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
+        // Below the level of cells, the values of a counter are no versions, and have an order of their own.
+        let is_old_counter = self.subject.policy == Policy::Counter
+            && self.excuses(Limit::IncrementsBelow3, || {
+                [favourite, rival].iter().any(|put| self.is_below(EVIDENCE_LEVEL, put.at))
+            });
+        if !is_plain || is_old_counter || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
             return false;
         }
         // A poll ends with a value that expires or is replaced before all votes are in.

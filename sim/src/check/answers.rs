@@ -68,6 +68,8 @@ pub(crate) struct GuardedKey {
     pub tag: Option<String>,
     /// Whether no step of the run deletes the key or lets it expire.
     pub is_permanent: bool,
+    /// Whether the key has ever had an element. Its own row then does not tell whether it exists.
+    pub has_had_elements: bool,
 }
 
 /// A call that has ended.
@@ -253,6 +255,9 @@ impl JudgedCall<'_> {
                 let told = shown.keys.get(key).map_or(ShownState::Values(Vec::new()), ShownState::permanent);
                 let (code, what) = match self.kind {
                     _ if told == right || depends_on_time => return None,
+                    _ if told == ShownState::Unreadable && after.damaged_collections.contains(key) => {
+                        return None;
+                    }
                     CallKind::Watch { .. } => (MIRROR, "a current mirror has"),
                     CallKind::Read(_) if told.is_nothing() => (ABSENT, "a read found"),
                     CallKind::Read(_) => (REPLY, "a read found"),
@@ -317,7 +322,8 @@ impl JudgedCall<'_> {
         let policy = self.policies.of(&guard.key);
         let is_clear = row.iter().all(|version| version.expires_at.is_none()) && !policy.is_history();
         let tag = view::tag(policy, row, 0).map(|tag| tag.to_string());
-        (is_clear && (guard.is_permanent || !row.is_empty())).then(|| tag == guard.tag)
+        let may_be_collection = guard.has_had_elements && tag.is_none();
+        (is_clear && !may_be_collection && (guard.is_permanent || !row.is_empty())).then(|| tag == guard.tag)
     }
 
     /// The versions that a key had before and after the call, and therefore all the time.

@@ -147,6 +147,7 @@ fn conditions_decide_about_atomic_steps() {
         CallAnswer::Error { kind: StoreErrorKind::ConditionFailed, word: "refused", text: String::new() };
     let guard = |value: Option<&str>| {
         [GuardedKey {
+            has_had_elements: false,
             key: key("k"),
             tag: value.map(|value| version(value).uuid().to_string()),
             is_permanent: true,

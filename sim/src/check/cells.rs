@@ -344,9 +344,14 @@ impl KeyEnding<'_> {
     /// takes an expired key for a deleted one.
     fn unrenewed(&self) -> Broken {
         let is_kept = |renewal: &CellOperation| {
-            let ends = |other: &CellOperation| {
-                other.is_replacement() || other.is_short() && other.may_follow(renewal)
+            // `limit:clock-behind`: a deadline that lies before the timestamp of its value has passed at once for all other nodes.
+            let is_born_expired =
+                |done: &Acknowledged| done.deadline.is_some_and(|end| end.0 <= done.stamp.millis);
+            let may_be_final = |short: &CellOperation| {
+                short.may_follow(renewal) || short.done().is_some_and(is_born_expired)
             };
+            let ends =
+                |other: &CellOperation| other.is_replacement() || other.is_short() && may_be_final(other);
             renewal.ttl >= Some(LONG) && renewal.invoked > self.last_loss && !self.possible().any(ends)
         };
         self.certain().filter(|(renewal, _)| is_kept(renewal)).find_map(|(renewal, done)| {

@@ -26,7 +26,12 @@ impl CallScope {
         }
     }
 
-    fn records(&self, disk: &dyn Read) -> Result<BTreeMap<Key, Record>, StorageError> {
+    /// Adds the collections with a corrupt row to `damaged`.
+    fn records(
+        &self,
+        disk: &dyn Read,
+        damaged: &mut BTreeSet<Key>,
+    ) -> Result<BTreeMap<Key, Record>, StorageError> {
         let mut records = match self {
             CallScope::Keys(keys) => {
                 let record = |key: &Key| Ok((key.clone(), rows::record(disk, key)?));
@@ -45,6 +50,9 @@ impl CallScope {
         };
         // The referee judges collections, unless a lasting string hides them.
         let owners: BTreeSet<Key> = records.iter().filter_map(|(key, _)| key.owner()).collect();
+        let corrupt = records.iter().filter(|(_, record)| !record.is_sound());
+        let corrupt = corrupt.map(|(key, _)| key.owner().unwrap_or_else(|| key.clone()));
+        damaged.extend(corrupt.filter(|key| owners.contains(key)));
         records.retain(|(key, record)| {
             let is_lasting =
                 matches!(record.versions(), [only] if !only.tombstone && only.expires_at.is_none());
@@ -77,6 +85,8 @@ pub(crate) struct Census {
     pub rules: BTreeMap<usize, Placement>,
     /// The nodes that have left or were removed. A key that only their disks have is gone from the cluster.
     pub former: BTreeSet<usize>,
+    /// The keys with rows of a collection, of which one or their own is corrupt. Calls may show them as unreadable.
+    pub damaged_collections: BTreeSet<Key>,
 }
 
 impl Census {
@@ -85,7 +95,8 @@ impl Census {
         let mut replicas = Vec::new();
         for partition in [PartitionId::UNPLACED].into_iter().chain(stored_partitions(disk)?) {
             let reader = PartitionReader::new(disk, partition);
-            let (is_filling, records) = (rows::may_lack_keys(&reader)?, scope.records(&reader)?);
+            let (is_filling, records) =
+                (rows::may_lack_keys(&reader)?, scope.records(&reader, &mut self.damaged_collections)?);
             let is_in_quorum = rows::identity(&reader)?.is_some_and(|it| it.quorum != QuorumState::Outside);
             replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
         }

@@ -22,6 +22,8 @@ pub struct Dump {
     pub orphaned: DotSet,
     /// These versions with their keys.
     pub(super) orphans: Vec<(Key, Version)>,
+    /// The recent versions of the corrupt records in which only old edits are damaged. Their node serves them.
+    pub(crate) readable_parts: Vec<(Key, Vec<Version>)>,
     /// Whether a node that starts with this disk continues a bootstrap.
     pub(crate) is_filling: bool,
     /// Whether its node calls no key absent, during a bootstrap or after a resync.
@@ -36,6 +38,13 @@ impl Dump {
         Dump::default()
     }
 
+    /// The readable parts of the corrupt records of all replicas.
+    pub(crate) fn readable_parts(&self) -> BTreeMap<Key, Vec<Version>> {
+        let placed =
+            self.placed.iter().flat_map(|placed| placed.replicas.values()).map(|replica| &replica.records);
+        placed.chain([self]).flat_map(|dump| dump.readable_parts.iter().cloned()).collect()
+    }
+
     /// The same dot sets with the records of some keys, and without partitions.
     pub(crate) fn only(&self, is_kept: impl Fn(&Key) -> bool) -> Dump {
         let rows = self.iter().filter(|(key, _)| is_kept(key));
@@ -45,6 +54,7 @@ impl Dump {
             collected: self.collected.clone(),
             orphaned: self.orphaned.clone(),
             orphans: self.orphans.iter().filter(|(key, _)| is_kept(key)).cloned().collect(),
+            readable_parts: self.readable_parts.iter().filter(|(key, _)| is_kept(key)).cloned().collect(),
             is_filling: self.is_filling,
             may_lack_keys: self.may_lack_keys,
             placed: None,
@@ -109,8 +119,13 @@ pub fn dump(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
 /// Reads the state of one replica.
 fn replica(store: &(impl Read + ?Sized)) -> Result<Dump, StorageError> {
     let records = rows::records(store, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)?;
+    let mut readable_parts = Vec::new();
+    for (key, _) in records.iter().filter(|(_, record)| !record.is_sound()) {
+        readable_parts.extend(rows::recent(store, key)?.row().map(|row| (key.clone(), row.versions)));
+    }
     let rows = records.into_iter().filter_map(|(key, record)| Some((key, record.row()?.versions)));
     let mut dump: Dump = rows.filter(|(_, versions)| !versions.is_empty()).collect();
+    dump.readable_parts = readable_parts;
     dump.seen = rows::dot_set(store, Table::Seen)?;
     dump.collected = rows::dot_set(store, Table::Collected)?;
     dump.orphaned = orphaned(store)?;

@@ -18,7 +18,11 @@ pub fn resurrected(facts: &Facts, found: Option<VersionNo>, floor: Floor) -> Opt
 /// Whether `found` was written after `other`, although `other` has a much later timestamp. A clock that was far ahead
 /// wrote `other`. A node with a new disk may not know `other` when it writes `found`.
 pub fn follows_wrong_clock(facts: &Facts, found: VersionNo, other: VersionNo) -> bool {
-    found > other && facts.rank(other).stamp.0 > facts.rank(found).stamp.0 + FAR_MILLIS
+    let is_far = facts.rank(other).stamp.0 > facts.rank(found).stamp.0 + FAR_MILLIS;
+    // Its node may have ignored `other` as too far ahead, and then lost its record. The clock has moved on since.
+    let may_be_forgotten =
+        facts.have_clocks_drifted && facts.ever_corrupt.contains(&facts.version(other).key);
+    found > other && (is_far || may_be_forgotten)
 }
 
 /// Whether `other` only keeps a write expired after a clock was set back, and `found` beats that write. Such a version is no

@@ -158,7 +158,7 @@ pub(crate) fn judge(needs: Needs, text: &str, reasons: Reasons) -> Option<Findin
         is_full && (needs.room || asks_peers)
     } else if text.contains("until its new policy applies") {
         has_waiting_rules && needs.room
-    } else if text.contains("`placement` rules") && has_other_rules {
+    } else if text.replace('`', "").contains("placement rules") && has_other_rules {
         true
     } else if text.contains("checksum") {
         has_corruption

@@ -58,6 +58,13 @@ pub fn regression(
     Some(Regression { code: promises::ORD, missing: top })
 }
 
+/// Whether a key without a value owes none, because its floor went with an orphaned write. An older version that was collected
+/// then says nothing.
+pub(crate) fn is_left_by_orphan(facts: &Facts, key: KeyNo, held: Option<VersionNo>, floor: Floor) -> bool {
+    let is_gone = |top| facts.orphaned.contains(facts.version(top).dot) || loses_to_orphan(facts, key, top);
+    held.is_none_or(|held| facts.rank(held).tombstone) && floor.top.is_some_and(is_gone)
+}
+
 /// Whether a resync has orphaned a later write of the key. Its node had replaced `version` by it, so nothing is left of either.
 fn loses_to_orphan(facts: &Facts, key: KeyNo, version: VersionNo) -> bool {
     facts.key(key).versions.iter().any(|&later| {

@@ -477,6 +477,11 @@ impl Groups {
         self.groups[0].oracle.compared(at, in_sync);
     }
 
+    /// See [`Oracle::may_await_sync_session`].
+    pub(crate) fn may_await_sync_session(&self) -> bool {
+        self.groups.iter().any(|group| group.oracle.may_await_sync_session())
+    }
+
     /// See [`Oracle::converged_after`].
     pub fn converged_after(&self) -> Option<Duration> {
         self.groups[0].oracle.converged_after()

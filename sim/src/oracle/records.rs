@@ -108,6 +108,12 @@ impl Oracle {
         self.facts.lost_with_record.insert(key);
     }
 
+    /// Whether only a periodic sync session may end a difference, as `limit:corrupt-copy` says: a record was corrupted, and a
+    /// removed member has returned.
+    pub(crate) fn may_await_sync_session(&self) -> bool {
+        !self.facts.ever_corrupt.is_empty() && self.facts.resyncs_since_return.is_some()
+    }
+
     /// Whether a value may outlive the collection of its delete: if a record of its key was corrupted, or if the key has
     /// increments, because a resync can keep an old cell beside the later ones of the peer.
     pub(super) fn may_outlive_delete(&mut self, key: &Key, has_resynced: bool) -> bool {
@@ -241,6 +247,9 @@ impl Oracle {
         floor: Floor,
     ) {
         let found = found.get(&key).and_then(|versions| self.facts.greatest(versions));
+        if version_order::is_left_by_orphan(&self.facts, key, found, floor) {
+            return;
+        }
         let found = self.facts.with_collected(key, found, collected);
         if let Some(regression) = version_order::regression(&self.facts, key, found, floor, None) {
             self.report(regression.code, sighting, Some(key), |facts| {
@@ -266,6 +275,9 @@ impl Oracle {
         for (key, floor) in self.facts.key_numbers().zip(before) {
             let version = found.get(&key).and_then(|versions| self.facts.greatest(versions));
             if version.is_none() && version_order::awaits_successor(&self.facts, key, floor, records) {
+                continue;
+            }
+            if version_order::is_left_by_orphan(&self.facts, key, version, floor) {
                 continue;
             }
             let version = self.facts.with_collected(key, version, &records.collected);

@@ -40,6 +40,7 @@ impl Referee {
                 let ledger = self.keys.entry(entry.key.clone()).or_default();
                 ledger.upset_at = self.moment + 1;
                 self.held.row_upset(&entry.key);
+                self.processes.entry(node).or_default().imported.insert(entry.version.dot);
             }
         }
         let parts = match &request {
@@ -78,7 +79,9 @@ impl Referee {
 
     /// A node replies to a request that it has not forwarded.
     pub(super) fn answered(&mut self, node: usize, name: RequestName, reply: &Reply) {
-        let Some(open) = self.processes.entry(node).or_default().open.remove(&name) else { return };
+        let process = self.processes.entry(node).or_default();
+        process.forwarded.remove(&name);
+        let Some(open) = process.open.remove(&name) else { return };
         self.judge_refusal(node, &open, reply);
         let process = &self.processes[&node];
         // Steps on several partitions cannot wait.

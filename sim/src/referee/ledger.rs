@@ -169,6 +169,10 @@ impl KeyLedger {
                 may_be_lost: false,
             });
         }
+        // `limit:corrupt-copy`: a peer may have missed a delete that this disk has collected, and sends the sibling once more.
+        if disk.emptied_at > 0 && self.versions.values().any(|version| version.may_be_lost) {
+            return None;
+        }
         new.into_iter()
             .find(|version| disk.replaced.contains(&self.versions[&version.dot].write))
             .map(|version| version.dot)

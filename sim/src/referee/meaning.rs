@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use reknit::model::{Dot, Policy, Version, WallTime};
+use reknit::model::{Causality, Dot, Policy, Version, WallTime};
 
 use super::forks::EditGraph;
 use super::ledger::{KeyLedger, is_lasting};
@@ -43,7 +43,13 @@ impl KeyLedger {
             let is_timeless = known.base.dots.iter().chain([dot]).all(|dot| is_lasting(self.version(*dot)));
             // Joining a version that has passed a deadline can end the increments of another one.
             let has_joined_an_end = known.base.dots.len() > 1 && has_deadlines;
-            let added = known.added.filter(|_| is_timeless && !ended.contains(dot) && !has_joined_an_end)?;
+            // `limit:increments-below-3`: a write may have replaced such an increment without having seen it.
+            let is_unseen_write =
+                |other: &Dot| self.versions[other].added.is_none() && !self.past(*other).contains(dot);
+            let may_be_replaced = matches!(known.version.causality, Causality::Counter(_))
+                && pasts.iter().flatten().any(is_unseen_write);
+            let may_be_gone = ended.contains(dot) || has_joined_an_end || may_be_replaced;
+            let added = known.added.filter(|_| is_timeless && !may_be_gone)?;
             sum = sum.checked_add(if pasts[0].contains(dot) { 0 } else { added })?;
         }
         Some(sum)

@@ -46,6 +46,8 @@ pub(crate) struct Referee {
     pub numbers: BTreeMap<NodeId, usize>,
     /// The lowest cluster level at which a node has stored a row.
     pub(super) lowest_level: Option<ClusterLevel>,
+    /// The last moment at which a node has stored a row at a level without marks.
+    pub(super) unmarked_at: u64,
     /// The highest cluster level at which a node has written a vote result.
     pub(super) highest_level: Option<ClusterLevel>,
     /// By node, the last moment at which it started at a level that stores no ballots.
@@ -83,6 +85,10 @@ pub(super) struct WatchedProcess {
     pub open: BTreeMap<RequestName, OpenRequest>,
     /// Whether the first version on its disk came from a peer. `None` before that version.
     pub is_copy: Option<bool>,
+    /// The open requests that it has sent to a peer. It runs one itself if that peer refuses it.
+    pub forwarded: BTreeMap<RequestName, OpenRequest>,
+    /// The versions that it has from a client, although other nodes know them.
+    pub imported: BTreeSet<Dot>,
     /// The versions that the other nodes held at its start, each with its holder.
     pub backlog: Vec<(usize, Key, Dot)>,
     /// The moment of its start.
@@ -190,10 +196,11 @@ impl Referee {
 
     /// A disk has this content after a crash. Its last turn may have become durable without any output.
     pub fn found(&mut self, node: usize, disk: &Dump) {
+        let readable = disk.readable_parts();
         let disk = disk.with_partitions();
         let held = self.keys.iter().filter(|(_, ledger)| !ledger.dots(node).is_empty()).map(|(key, _)| key);
-        for key in held.chain(disk.keys()).cloned().collect::<BTreeSet<Key>>() {
-            let row = disk.get(&key).map_or(&[][..], Vec::as_slice);
+        for key in held.chain(disk.keys()).chain(readable.keys()).cloned().collect::<BTreeSet<Key>>() {
+            let row = disk.get(&key).or(readable.get(&key)).map_or(&[][..], Vec::as_slice);
             self.found_row(node, &key, row);
             self.stored(node, &key, row);
         }
@@ -213,7 +220,9 @@ impl Referee {
         if let (Some(process), Some(first)) = (&mut process, row.first())
             && process.rules.number_of_key(key.as_bytes()).is_none()
         {
-            process.is_copy.get_or_insert(ledger.versions.contains_key(&first.dot));
+            let is_from_peer =
+                ledger.versions.contains_key(&first.dot) && !process.imported.contains(&first.dot);
+            process.is_copy.get_or_insert(is_from_peer);
         }
         let is_copy = process.as_ref().is_some_and(|process| process.is_copy == Some(true));
         if let Some(back) = ledger.store(node, row, &ledger.moment(node, false), self.moment) {
@@ -265,6 +274,13 @@ impl Referee {
         let rules = |node: &usize| self.processes.get(node).map(|process| &process.rules);
         peers.retain(|peer| rules(peer) == rules(&node));
         self.keys.entry(key.clone()).or_default().corrupt(node, &peers, self.moment);
+        // The tombstone of a removed element may have been the only one. Then a peer rightly brings the element back.
+        let held = self.keys[key].dots(node);
+        if let Some(hidden) = self.removals.hidden.get_mut(&node)
+            && hidden.get(key).is_some_and(|row| row.iter().all(|old| !held.contains(&old.dot)))
+        {
+            hidden.remove(key);
+        }
         self.held.row_upset(key);
     }
 

@@ -1,5 +1,6 @@
 //! Notes the inputs and the writes of a turn, and shows them to the referee once they are durable.
 
+use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
@@ -257,6 +258,9 @@ impl TurnTap {
         }
         let level = process.level.filter(|_| !changed.is_empty());
         referee.lowest_level = referee.lowest_level.into_iter().chain(level).min();
+        if level.is_some_and(|level| level < ClusterLevel::TENTH) {
+            referee.unmarked_at = referee.moment;
+        }
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));
@@ -304,10 +308,6 @@ impl TurnTap {
         if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard { .. })) {
             process.alone_since = now.mono;
         }
-        if let [TurnNote::Asked(_, Request::Import { .. }), TurnNote::Stored(..), ..] = notes[..] {
-            // Other nodes know these versions, but they came from a client.
-            process.is_copy.get_or_insert(false);
-        }
         process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
     }
 
@@ -338,7 +338,12 @@ impl TurnTap {
             // The receiver's reply is judged, and REPLY checks that the client gets it.
             Message::ForwardedRequest(sent) => {
                 let asked = as_asked(sent);
-                referee.processes.entry(self.node).or_default().open.retain(|_, open| open.request != asked);
+                let process = referee.processes.entry(self.node).or_default();
+                let (sent, kept): (BTreeMap<_, _>, _) = std::mem::take(&mut process.open)
+                    .into_iter()
+                    .partition(|(_, open)| open.request == asked);
+                process.open = kept;
+                process.forwarded.extend(sent);
             }
             Message::ForwardedReply(sent) => {
                 self.answered(referee, disk, RequestName::Forwarded(sent.number), &sent.reply)

@@ -151,7 +151,11 @@ impl Referee {
         let (disk, stamp) = (ledger.disks.get(&node)?, ballots.values().next()?.stamp);
         let first = *disk.first.get(&stamp)?;
         match disk.copied.get(&stamp) {
-            Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => None,
+            Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => {
+                // Rivals that have met before the level rose leave no mark, so a copy cannot tell that it came late.
+                let may_lack_mark = ballots.values.iter().all(|known| known.born <= self.unmarked_at);
+                may_lack_mark.then_some(MemberVote::MaybeFor(first))
+            }
             _ => Some(MemberVote::For(first)),
         }
     }

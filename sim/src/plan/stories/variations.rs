@@ -10,7 +10,7 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::changes::CHANGES;
 use super::editor::Editor;
-use super::way_out::{end_lasting_states, has_way_out};
+use super::way_out::{end_lasting_states, frees_as_much, has_way_out};
 use crate::plan::draws::Draws;
 use crate::plan::{materialise, with_drawn_last_phase};
 use crate::scenario::calls::{CallKind, uses_item};
@@ -118,7 +118,8 @@ pub fn variation(name: &str, source: &Scenario, seed: u64) -> Scenario {
         let before = editor.story.clone();
         editor.rng.weighted(&CHANGES)(&mut editor);
         editor.drop_impossible_steps();
-        if !has_way_out(&editor.story) || check_fields(&editor.story).is_err() {
+        let is_fair = has_way_out(&editor.story) && frees_as_much(&editor.story, &before);
+        if !is_fair || check_fields(&editor.story).is_err() {
             editor.story = before;
         } else if editor.story != before {
             wanted -= 1;

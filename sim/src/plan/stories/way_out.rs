@@ -79,6 +79,12 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     !waits_for_good && has_owners && are_connected(story, &members)
 }
 
+/// Whether a changed story still has the deletes that let the data fit on a small disk.
+pub(super) fn frees_as_much(story: &Scenario, before: &Scenario) -> bool {
+    let deletes = |story: &Scenario| story.timeline.iter().filter(|timed| is_delete(&timed.step)).count();
+    story.config.disk_size.is_none() || deletes(story) >= deletes(before)
+}
+
 fn is_delete(step: &Step) -> bool {
     let Step::Call { call, .. } = step else { return matches!(step, Step::Delete { .. }) };
     let is_del = |words: &Vec<String>| words.first().is_some_and(|name| name == "DEL");

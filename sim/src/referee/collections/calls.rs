@@ -69,6 +69,13 @@ struct CallMoment {
     is_request: bool,
 }
 
+impl WatchedCall {
+    fn waits_for_item(&self) -> bool {
+        const BLOCKING: [&str; 6] = ["BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX"];
+        matches!(&self.commands[..], [only] if BLOCKING.contains(&only[0].as_str()))
+    }
+}
+
 impl DiskView {
     pub fn read(disk: &dyn Read, wall: WallTime) -> Result<DiskView, StorageError> {
         let millis = rows::identity(disk)?.map_or(0, |it| it.high_water.millis).max(wall.0);
@@ -173,7 +180,20 @@ impl Referee {
         self.account_for_changes(&call, reply);
         let reply = reply?;
         // Equal calls can fit the same moments. Each takes one at which no other has popped, if there is one.
-        call.moments.sort_by_key(|at| self.calls.pops.has_delivered_at((at.node, at.moment)));
+        // The `DEL` of another client can look like this pop, too. So it also prefers an item that nobody has got.
+        let repeats_item = |at: &CallMoment| {
+            let has_changed = at.after.as_ref() != Some(&at.before.keys);
+            has_changed && {
+                let mut redis = at.before.clone();
+                redis.run(&call.commands);
+                redis.popped.iter().any(|item| self.calls.pops.has_delivered(&item.dots))
+            }
+        };
+        if call.moments.len() > 1 {
+            let is_taken =
+                |at: &CallMoment| (self.calls.pops.has_delivered_at((at.node, at.moment)), repeats_item(at));
+            call.moments.sort_by_cached_key(is_taken);
+        }
         let strings = call.moments.iter().filter(|at| at.before.keys.values().all(|it| it.string.is_some()));
         let fetched = strings.flat_map(|at| {
             let at_time = |now: &u64| CallMoment {
@@ -184,6 +204,11 @@ impl Referee {
         });
         let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
         let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
+        // Waiting pops are served in order. One that waits for a slow keeper gets the item, so a later one may time out.
+        let is_before = |(other, open): (&u64, &WatchedCall)| {
+            *other < id && open.waits_for_item() && open.keys.keys().any(|name| call.keys.contains_key(name))
+        };
+        is_judged &= !(reply == "(nil)" && call.waits_for_item() && self.calls.open.iter().any(is_before));
         let mut faults = Vec::new();
         let key = call.keys.values().next()?;
         for moment in call.moments.iter().cloned().chain(fetched) {

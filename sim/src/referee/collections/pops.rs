@@ -45,6 +45,10 @@ impl PopLedger {
         self.delivered.insert(element, (node, moment))
     }
 
+    pub(super) fn has_delivered(&self, element: &[Dot]) -> bool {
+        self.delivered.contains_key(element)
+    }
+
     pub(super) fn has_delivered_at(&self, (node, moment): NodeMoment) -> bool {
         self.popped_at.get(&node).is_some_and(|moments| moments.contains(&moment))
     }

@@ -108,6 +108,11 @@ impl Referee {
         self.removals.hidden.get(&node).and_then(|rows| rows.get(key)).map_or(&[], Vec::as_slice)
     }
 
+    /// Whether any node has stored an element under this key.
+    pub fn has_had_elements(&self, owner: &Key) -> bool {
+        self.ledgers_of(owner).any(|(key, _)| key.element().is_some())
+    }
+
     /// A removed element whose node still has its row.
     pub fn unfinished_removal(&self, node: usize) -> Option<Key> {
         let mut hidden = self.removals.hidden.get(&node)?.iter();
@@ -151,7 +156,9 @@ impl Referee {
 
     /// Whether an open request deletes this row or the head of its collection, or replaces its owner.
     fn is_asked_for(&self, node: usize, owner: &Key, row: &Key) -> bool {
-        self.processes[&node].open.values().flat_map(|open| &open.parts).any(|part| match &part.write {
+        let process = &self.processes[&node];
+        let requests = process.open.values().chain(process.forwarded.values());
+        requests.flat_map(|open| &open.parts).any(|part| match &part.write {
             Some(Request::Put { key, .. }) => key == owner,
             Some(Request::Delete { key, .. }) => {
                 key == row || tag(key).is_none() && key.owner().as_ref().unwrap_or(key) == owner
@@ -173,7 +180,10 @@ impl Referee {
     fn judge_evicted(&mut self, node: usize, key: &Key, marker: &Version) -> Option<String> {
         self.removals.dropped.push(key.clone());
         let hidden = self.hidden_versions(node, key).iter().map(|version| version.stamp).max();
-        (hidden != Some(marker.stamp)).then(|| "evicted an element that no eviction covers".to_owned())
+        // After a corrupt marker, the record may cover the version that a peer has brought back.
+        let was_corrupt = self.keys.get(key).is_some_and(|ledger| ledger.upset_at > 0);
+        (hidden != Some(marker.stamp) && !was_corrupt)
+            .then(|| "evicted an element that no eviction covers".to_owned())
     }
 
     fn judge_tombstone(&mut self, node: usize, owner: &Key, key: &Key, new: &Version) -> Option<String> {

@@ -17,6 +17,8 @@ use crate::scenario::{Scenario, Step};
 
 /// Interval between two looks at the disks while sweeps go on.
 const SWEEP_INTERVAL: Duration = Duration::from_secs(3);
+/// A longer step of a wall clock is a leap.
+const LEAP_MIN: Duration = Duration::from_secs(600);
 /// The command that reads each type, and the words after its key.
 const READS: [&[&str]; 5] =
     [&["HGETALL"], &["SMEMBERS"], &["ZRANGE", "0", "-1", "WITHSCORES"], &["LRANGE", "0", "-1"], &["XLEN"]];
@@ -100,6 +102,14 @@ impl Harness {
         referee.call_ended(id, answer.reply()).or(failure)
     }
 
+    /// A replica without peers goes by its old time for an hour after a leap of its clock: see docs/design/deletes.md.
+    fn may_doubt_clock(&self, node: usize, at: Duration) -> bool {
+        let now = self.now(node, at);
+        let steady = self.nodes[node].wall_at_start.after(now.mono.0);
+        let may_be_alone = self.judged_nodes().len() == 1 || self.oracle.has_rules();
+        may_be_alone && now.wall > steady.after(LEAP_MIN)
+    }
+
     /// Puts the end of the quiet phase off until deleted histories, and deleted and expired collections, have left no rows.
     pub(super) fn awaits_sweeps(&mut self, at: Duration, records: &BTreeMap<usize, Dump>) -> bool {
         if !matches!(self.progress, RunState::InSync { phase: Phase::Quiet, .. }) {
@@ -118,11 +128,13 @@ impl Harness {
         let has_peer = members.clone().next().is_some() || self.nodes.len() == 1;
         let is_whole =
             has_peer && members.all(|(id, it)| it.state > MemberState::Down || tables.contains_key(id));
-        let left = records.iter().filter_map(|(node, disk)| {
-            let millis = self.now(*node, at).wall.0;
-            let history = self.referee.lock().deleted_history(*node, millis).map(Leftover::Garbage);
-            Some((self.has_collections.then(|| leftover(disk, millis)).flatten().or(history)?, *node))
-        });
+        let left = records.iter().filter(|(node, _)| !self.may_doubt_clock(**node, at)).filter_map(
+            |(node, disk)| {
+                let millis = self.now(*node, at).wall.0;
+                let history = self.referee.lock().deleted_history(*node, millis).map(Leftover::Garbage);
+                Some((self.has_collections.then(|| leftover(disk, millis)).flatten().or(history)?, *node))
+            },
+        );
         match left.filter(|(left, _)| is_whole || *left == Leftover::Deadline).max() {
             Some(_) if self.may_collect(at) => {
                 self.progress = RunState::InSync { phase: Phase::Quiet, until: at + SWEEP_INTERVAL };

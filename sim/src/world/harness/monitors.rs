@@ -26,6 +26,8 @@ pub struct Traffic {
     retired: BTreeMap<(usize, PartitionId), Retired>,
     /// Time at which a replica last retired origins.
     pub retired_at: Duration,
+    /// Time by which all replicas of partitions have given up those on a replaced disk.
+    pub lost_replicas_until: Duration,
 }
 
 impl Traffic {

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::config::Config;
-use reknit::model::{ClusterRules, Mode, Policies};
+use reknit::model::{ClusterRules, Mode, Policies, WallTime};
 use reknit::node::Settings;
 use reknit::node::rules::StartRules;
 use reknit::partitioned::PlacementSettings;
@@ -60,6 +60,8 @@ pub struct SimNode {
     /// Number of starts so far.
     pub starts: u64,
     pub started_at: Duration,
+    /// The wall clock at that time.
+    pub(super) wall_at_start: WallTime,
     /// Time at which the node's latest turn ends.
     pub busy_until: Duration,
 }
@@ -119,6 +121,7 @@ impl SimNode {
             is_paused: false,
             is_crash_armed: false,
             is_removed: false,
+            wall_at_start: WallTime::default(),
             isolate_on: None,
             was_disk_replaced: false,
             was_cloned: false,

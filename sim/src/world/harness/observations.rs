@@ -45,6 +45,7 @@ impl Harness {
         sim_node.read_config();
         sim_node.starts += 1;
         sim_node.started_at = at;
+        sim_node.wall_at_start = sim_node.clock.now(at, at).wall;
         sim_node.power = NodePower::On;
         (sim_node.is_paused, sim_node.is_crash_armed) = (false, false);
         // The checks of the cluster do not concern the nodes of a copy.
@@ -455,6 +456,9 @@ impl Harness {
     /// of its node.
     pub fn disk_replaced(&mut self, at: Duration, node: usize, records: &Dump, others: Vec<(usize, Dump)>) {
         self.referee.lock().disk_replaced(node, records);
+        if self.oracle.has_rules() {
+            self.traffic.lost_replicas_until = at + self.slowest_timing().suspect_timeout;
+        }
         self.disk_changed(at, node, records, others);
     }
 

@@ -230,7 +230,9 @@ impl Harness {
             }
             // Frames that are still in transit may start another pull stream. The replicas must stay in sync in spite
             // of it.
-            let mut until = self.links.last_arrival().max(at) + self.observation_time();
+            // A replica also goes on asking one that is lost, until it calls that one down.
+            let last_reason = self.links.last_arrival().max(self.traffic.lost_replicas_until);
+            let mut until = last_reason.max(at) + self.observation_time();
             if self.judged_nodes().into_iter().any(|node| self.nodes[node].is_bootstrapping) {
                 // A sync session may have brought the rows. The first copy still has to read the whole log.
                 until += self.copy_time(self.clients.requests);
@@ -240,7 +242,7 @@ impl Harness {
                 until = until.max(since + membership::calm_after(&self.slowest_timing()));
             }
             self.progress = RunState::InSync { phase, until };
-        } else if at >= limit {
+        } else if at >= limit + self.session_time() {
             if self.scenario.sites.are_used() {
                 self.report(at, Site::Phase(phase), None, LinkWork::judge_time(limit - since));
             }
@@ -249,6 +251,16 @@ impl Harness {
             let order = self.inspect(Inspection::Judge(phase));
             self.orders.push_back(order);
             self.progress = RunState::Over;
+        }
+    }
+
+    /// The further time for a difference that no stream knows of. A node compares with one peer in each interval.
+    fn session_time(&self) -> Duration {
+        let peers = u32::try_from(self.nodes.len() - 1).unwrap_or(u32::MAX);
+        if self.oracle.may_await_sync_session() {
+            self.slowest_timing().sync_interval * peers
+        } else {
+            Duration::ZERO
         }
     }
 

@@ -187,7 +187,9 @@ impl Harness {
             let is_as_read = (*guard)? == Guard::AsRead;
             let tag = self.calls.memory.lock().tags.get(key).filter(|_| is_as_read).map(ToString::to_string);
             let is_permanent = self.writes_of(key).all(|is_lasting| is_lasting);
-            Some(GuardedKey { key: Key::new(key.clone()).ok()?, tag, is_permanent })
+            let key = Key::new(key.clone()).ok()?;
+            let has_had_elements = self.referee.lock().has_had_elements(&key);
+            Some(GuardedKey { key, tag, is_permanent, has_had_elements })
         };
         operations_of(kind).iter().filter_map(guard).collect()
     }

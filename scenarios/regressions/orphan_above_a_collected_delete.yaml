@@ -1,0 +1,22 @@
+about: >
+  A removed member has deleted a key and written it anew, and its resync orphans that value. The key is absent, although the only
+  delete that is left on record is older than the member's own. The checks must accept that. Found by seed 8000463.
+seed: 4
+
+cluster:
+  nodes: a b
+
+timeline:
+  - 100ms downgrade a
+  - 100ms put a color v1
+  - 1.1s  isolate b
+  - 1.1s  purge a color
+  - 1.11s delete b color
+  - 1.11s put b color v2
+  - 2.91s remove b
+  - 2.91s delete a t/4
+  - 7.91s heal
+  - 8.91s upgrade a
+
+check:
+  - count everywhere color is 0
