@@ -125,7 +125,10 @@ impl Sides {
             (first_of_branch(dag, note.had, note.lacked), first_of_branch(dag, note.lacked, note.had))
         };
         let joins = dag.joins.iter().map(|(_, note)| branches(note));
-        let joins: BTreeSet<(usize, usize)> = joins.filter_map(|(one, other)| one.zip(other)).collect();
+        let are_rivals =
+            |&(one, other): &(usize, usize)| !dag.is_above(one, other) && !dag.is_above(other, one);
+        let joins: BTreeSet<(usize, usize)> =
+            joins.filter_map(|(one, other)| one.zip(other)).filter(are_rivals).collect();
         // One word is not enough: a node that has just returned takes its own write for a part of a race.
         for &(one, other) in joins.iter().filter(|(one, other)| joins.contains(&(*other, *one))) {
             let mut pair = [sides.side_of(one), sides.side_of(other)];
@@ -158,7 +161,10 @@ impl Sides {
 /// branch, because a full write is shown without its parents.
 fn first_of_branch(dag: &Dag, named: Dot, rival: Dot) -> Option<usize> {
     let mut first = dag.shown_place(named)?;
-    while let (&[parent], Some(rival)) = (dag.parents(first), dag.shown_place(rival))
+    // A rival that has turned out to be an ancestor may be truncated or shelved, and the view must be the same without it
+    // (regression `side_note_about_an_ancestor`).
+    let rival = dag.shown_place(rival).filter(|rival| !dag.is_above(first, *rival));
+    while let (&[parent], Some(rival)) = (dag.parents(first), rival)
         && !dag.is_above(rival, parent)
     {
         first = parent;
