@@ -25,8 +25,11 @@ impl Replica {
         store: &impl Read,
         Entry { key, version }: &Entry,
     ) -> Result<bool, StorageError> {
+        // Old edits of a history come back as the bases of forks. A collected delete can change its view
+        // (regression `mirror_of_a_delete_that_is_taken_back`).
+        let may_change_value = !self.policy(key).is_history() || version.deletes_history();
         Ok(!self.is_over(now, version)
-            && !self.policy(key).is_history()
+            && may_change_value
             && rows::has_seen(store, &self.dots.seen, version.dot)?
             && rows::dots(store, version.dot, version.dot, 1)?.is_empty())
     }
