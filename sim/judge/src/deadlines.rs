@@ -37,9 +37,15 @@ impl<'a> Case<'a> {
             true => clocks.slowest(began, ended),
             false => clocks.range(node, began, ended).0,
         };
+        // A node that is far ahead counts a new deadline by the clocks of its peers, and hides the value by its own.
+        let time_of_peers = || {
+            let own = clocks.range(node, began, ended).1;
+            Some(clocks.slowest(began, ended)).filter(|slowest| clocks.is_far_ahead(own, *slowest))
+        };
         has_lived
             || has_passed(write.stamps.0.0)
             || self.excuses(Limit::ClockBehind, || has_passed(writer_clock()))
+            || self.excuses(Limit::ClocksDiffer, || time_of_peers().is_some_and(has_passed))
     }
 
     /// The latest time that the deadline of a write can be.

@@ -146,10 +146,20 @@ impl<'a> Case<'a> {
             // A node does not remove what it takes for expired, and a renewal can bring that back.
             let was_shown = self.saw(loser, winner.at) && !self.may_have_been_hidden(loser, winner);
             was_shown.then_some(if slot.kind.is_some() { Rule::Elements } else { Rule::LastWriter })
+        } else if self.is_taken_back(slot, winner) && !self.saw(loser, winner.at) {
+            None
         } else {
             self.outranks(winner, loser)
         };
         rule.filter(|_| loser.change == Change::Delete || !self.may_come_back(loser, winner))
+    }
+
+    /// Whether a later command of the same operation has removed a put. Only the result of a transaction leaves its node.
+    fn is_taken_back(&self, slot: Slot<'a>, put: &'a Write) -> bool {
+        let follows =
+            |removal: &Write| removal.at.operation == put.at.operation && removal.at.step > put.at.step;
+        let removes = |removal: &Write| slot.kind.is_some() || removal.change == Change::Delete;
+        self.is_put_of(slot, put) && self.removals(slot).any(|removal| follows(removal) && removes(removal))
     }
 
     fn may_have_been_hidden(&self, value: &'a Write, removal: &Write) -> bool {

@@ -289,6 +289,10 @@ impl Groups {
             // All replicas of the node share that disk.
             self.oracles().for_each(|oracle| oracle.histories.disk_filled());
         }
+        if event.name == "forgotten-returned" {
+            // That member may bring writes of any partition.
+            self.oracles().for_each(|oracle| oracle.facts.is_return_unsettled = true);
+        }
         self.each_in(node, replica, |group| {
             group.confirmations.logged(node, event);
             group.oracle.logged(at, node, event);

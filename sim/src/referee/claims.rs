@@ -16,6 +16,7 @@ impl Referee {
         replica: PartitionId,
         seen: &DotSet,
         is_excused: impl Fn(&Key) -> bool,
+        is_collected: impl Fn(Dot) -> bool,
     ) {
         let rules = &self.processes[&node].rules;
         // Retired origins have no ranges, and say nothing about late writes.
@@ -23,9 +24,12 @@ impl Referee {
         for (key, ledger) in self.keys.iter().filter(|(key, _)| rules.partition_of(key.as_bytes()) == replica)
         {
             let mut held = ledger.disks.values().flat_map(|disk| &disk.dots);
-            if let Some(dot) =
-                held.find(|dot| is_named(dot) && ledger.misses(node, **dot)).filter(|_| !is_excused(key))
-            {
+            // All members had a dot of a GC cut, so it stays seen while the node searches for a corrupt record.
+            let is_corrupt = ledger.disks.get(&node).is_some_and(|disk| !disk.corrupt.is_empty());
+            let is_false = |dot: &&Dot| {
+                is_named(dot) && ledger.misses(node, **dot) && !(is_corrupt && is_collected(**dot))
+            };
+            if let Some(dot) = held.find(is_false).filter(|_| !is_excused(key)) {
                 let text =
                     format!("told a peer that it has seen {dot}, but holds neither that nor a later version");
                 self.findings.push((node, Finding::of_key(SEEN, key, text)));

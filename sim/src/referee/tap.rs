@@ -333,7 +333,10 @@ impl TurnTap {
             }
             Message::Data(inner) => self.sent(referee, disk, replica, &inner.data, is_unnoticed),
             Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
-                referee.vouched(self.node, replica, seen, is_unnoticed);
+                let cuts = || rows::dot_set(&PartitionReader::new(disk, replica), Table::Collected);
+                referee.vouched(self.node, replica, seen, is_unnoticed, |dot| {
+                    cuts().is_ok_and(|it| it.contains(dot))
+                });
             }
             // The receiver's reply is judged, and REPLY checks that the client gets it.
             Message::ForwardedRequest(sent) => {

@@ -110,7 +110,7 @@ fn a_corrupt_record_is_neither_absent_nor_seen_while_a_member_has_it() {
         let referee = &mut holding(&[&old, &old]);
         referee.corrupted(0, &key(), peers);
         referee.stored(0, &key(), &[]);
-        referee.vouched(0, PartitionId::UNPLACED, &DotSet::from_iter([old.dot]), |_| false);
+        referee.vouched(0, PartitionId::UNPLACED, &DotSet::from_iter([old.dot]), |_| false, |_| false);
         assert_eq!(add(referee, 0, 1, &value(0, 2, "1")), expected);
     }
 }

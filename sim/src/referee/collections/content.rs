@@ -188,8 +188,12 @@ impl KeyContent {
         let is_stream = |content: &KeyContent| content.has_stream_mark || !content.of(Stream).is_empty();
         let deadline =
             |content: &KeyContent| content.deadline.filter(|_| content.collection_name() != "none");
+        // As in Redis, a stream that has expired may give an id again. The new entry then takes the row of the expired one.
+        let has_new_entry = self.of(Stream).len() > before.of(Stream).len();
+        let has_same_expired =
+            self.expired == other.expired || has_new_entry && self.expired.len() + 1 == other.expired.len();
         KINDS.into_iter().all(has_same_elements)
-            && self.expired == other.expired
+            && has_same_expired
             && is_stream(self) == is_stream(other)
             && deadline(self) == deadline(other)
     }

@@ -146,6 +146,8 @@ impl Harness {
         let lost: Vec<u64> = pending.map(|(id, _)| *id).collect();
         for id in lost {
             let pending = self.clients.pending.remove(&id).expect("it was just there");
+            // The node may have stored this removal without logging it.
+            self.collections.gone.extend(pending.removes.map(|member| ((node, member), None)));
             self.oracle.lost(OpId(id));
             self.refused_steps.lost(id);
             self.trace.record(at, Some(node), &TraceEvent::NoAnswer { id });
