@@ -12,7 +12,12 @@ const EXAMPLE: &str = include_str!("../../../scenarios/rejoin_stale.yaml");
 pub fn manual() -> String {
     let mut page = String::from(INTRODUCTION);
     page += &format!("```yaml\n{}```\n\n", EXAMPLE);
-    page += RULES;
+    page + RULES + "\n" + STEPS + "\n" + RECIPES
+}
+
+/// The content of `scenarios/REFERENCE.md`.
+pub fn reference() -> String {
+    let mut page = String::from(REFERENCE_INTRODUCTION);
     page += "\n## Steps\n\n| step | effect | examples |\n|---|---|---|\n";
     for verb in VERBS {
         let (forms, examples) = (codes(verb.forms, "<br>"), codes(verb.examples, "<br>"));
@@ -37,7 +42,7 @@ pub fn manual() -> String {
     }
     let words = |text: &str| codes(&Vec::from_iter(text.split(' ')), ", ");
     page += &format!("\nCommands for `redis`: {}.\n\nEvents: {}.\n", words(READING_COMMANDS), words(EVENTS));
-    page + "\n" + RECIPES + "\n" + &fields()
+    page + "\n" + &fields()
 }
 
 fn fields() -> String {
@@ -97,8 +102,23 @@ Every run writes `plan.yaml`, a scenario in which every random choice is explici
 
 Editors that support JSON Schema complete and explain the fields if the file begins with
 `# yaml-language-server: $schema=../docs/scenario.schema.json`; `just sim schema` prints that schema.
-`just sim help scenario` prints the steps and checks below.
+`just sim help scenario` prints the steps and checks.
 
+";
+
+const STEPS: &str = "\
+## Steps
+
+The reference has every [step](../scenarios/REFERENCE.md#steps), [check](../scenarios/REFERENCE.md#checks) and
+[field](../scenarios/REFERENCE.md#fields), each with an example.
+";
+
+const REFERENCE_INTRODUCTION: &str = "\
+# Steps, checks and fields
+
+<!-- Generated from sim/src/scenario/ by `UPDATE_EXPECT=1 cargo test -p reknit-sim manual`. -->
+
+[Scenarios](../docs/scenarios.md) explains the language, and has recipes.
 ";
 
 const RULES: &str = "\

@@ -6,6 +6,7 @@ use super::*;
 #[test]
 fn the_manual_is_generated_from_the_tables() {
     expect_file!["../../../docs/scenarios.md"].assert_eq(&manual());
+    expect_file!["../../../scenarios/REFERENCE.md"].assert_eq(&reference());
 }
 
 #[test]
