@@ -169,10 +169,10 @@
   edits:
     - file: src/protocol/conflict/cell/join.rs
       find: |
-        state.deadline.filter(|_| !states.iter().any(|other| changes_deadline(&other.cell, &state.cell)))
+        state.deadline.filter(|_| !states.iter().any(is_replaced))
       replace: |
         let is_shorter = |other: &CellState| IS_ON && other.deadline.is_some() && other.deadline < state.deadline;
-        state.deadline.filter(|_| !states.iter().any(|other| is_shorter(other) || changes_deadline(&other.cell, &state.cell)))
+        state.deadline.filter(|_| !states.iter().any(|other| is_shorter(other) || is_replaced(other)))
 
 - id: replaced-deadline-counts
   class: hard

@@ -339,7 +339,7 @@ impl Replica {
         }
         if policy.keeps_concurrent() {
             let mut state = self.state_for_write(now, replaced);
-            if policy == Policy::Siblings {
+            if !policy.is_history() {
                 // The write replaces expired siblings on all nodes. After a leap of the clock, they may still live there
                 // (regression `sibling_beside_a_leap_after_a_restart`).
                 state.millis =

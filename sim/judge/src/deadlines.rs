@@ -40,7 +40,10 @@ impl<'a> Case<'a> {
         // A node that is far ahead counts a new deadline by the clocks of its peers, and hides the value by its own.
         let time_of_peers = || {
             let own = clocks.range(node, began, ended).1;
-            Some(clocks.slowest(began, ended)).filter(|slowest| clocks.is_far_ahead(own, *slowest))
+            let has_started = |peer: &usize| *peer != node && self.cluster.nodes[*peer].has_started_by(ended);
+            let peers = (0..self.cluster.nodes.len()).filter(has_started);
+            let latest = peers.map(|peer| clocks.range(peer, began, ended).0).max()?;
+            clocks.is_far_ahead(own, latest).then(|| clocks.slowest(began, ended))
         };
         has_lived
             || has_passed(write.stamps.0.0)

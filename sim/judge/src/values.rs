@@ -146,10 +146,10 @@ impl<'a> Case<'a> {
             // A node does not remove what it takes for expired, and a renewal can bring that back.
             let was_shown = self.saw(loser, winner.at) && !self.may_have_been_hidden(loser, winner);
             was_shown.then_some(if slot.kind.is_some() { Rule::Elements } else { Rule::LastWriter })
-        } else if self.is_taken_back(slot, winner) && !self.saw(loser, winner.at) {
-            None
         } else {
-            self.outranks(winner, loser)
+            let is_void =
+                || winner.is_observed && !self.saw(loser, winner.at) && self.is_taken_back(slot, winner);
+            self.outranks(winner, loser).filter(|_| !is_void())
         };
         rule.filter(|_| loser.change == Change::Delete || !self.may_come_back(loser, winner))
     }
