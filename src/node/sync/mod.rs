@@ -179,7 +179,8 @@ impl<S: Storage> Node<S> {
     /// Scrubs one chunk. Corrupt records go to quarantine. If rows are missing, the next sync session finds
     /// the difference.
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
-        let (mut moves, mut deletes) = (Batch::default(), Vec::new());
+        let mut moves = Batch::default();
+        let mut deletes = Vec::new();
         let drops_histories = self.cluster_level().has(Feature::CollectedHistories);
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,

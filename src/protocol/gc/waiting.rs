@@ -33,7 +33,7 @@ pub(crate) fn may_collect(replica: CollectorFacts) -> bool {
     !awaits_copy && !replica.has_damaged_rows
 }
 
-/// What a collection at this moment would spoil.
+/// The work that a collection at this moment would spoil.
 #[derive(Clone, Copy, Debug, Default)]
 pub(crate) struct GcHindrances {
     /// A peer is resyncing from this replica.

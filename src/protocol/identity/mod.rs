@@ -184,7 +184,9 @@ impl Belonging {
 
     /// Must be called before each dial, and at the interval of [`SETTLE_TIME`].
     pub fn follow_members(&mut self, is_member: impl Fn(&NodeId) -> bool) {
-        self.source.take_if(|(_, name)| is_member(name));
+        if self.source.as_ref().is_some_and(|(_, name)| is_member(name)) {
+            self.source = None;
+        }
     }
 
     /// Ends the time in which any node with a lower id can replace this one.
