@@ -132,6 +132,8 @@ pub struct Replica {
     has_lacked_room: bool,
     /// The name of this node in side notes.
     member: u64,
+    /// The last new dot that a resync of this process has given to a version.
+    pub(crate) last_reissued: Option<Dot>,
     /// The time at which a merge last showed that a part of a fork is not here. Only a sync session brings it.
     pub(crate) branch_missed_at: Option<crate::model::Instant>,
     /// The time at which this node last got the delete of a history from a retired origin. All peers seem to have seen it, but
@@ -205,6 +207,7 @@ impl Replica {
             merge: RunningMerge::default(),
             has_lacked_room: false,
             member: sides::name_of(&identity.id),
+            last_reissued: None,
             branch_missed_at: None,
             late_delete_at: None,
             has_fork_base_changed: false,

@@ -32,9 +32,11 @@ impl<S: Storage> Node<S> {
         if self.is_removing() {
             return 0;
         }
-        let dots = runs(writes.chain(
-            self.collections.last_late_tombstone().filter(|dot| self.cx.replica.seen().has_up_to(*dot)),
-        ));
+        // A resync may have given any of them a new dot.
+        let later = [self.collections.last_late_tombstone(), self.cx.replica.last_reissued];
+        let dots = runs(
+            writes.chain(later.into_iter().flatten().filter(|dot| self.cx.replica.seen().has_up_to(*dot))),
+        );
         self.cx.membership.data_peers().len() - self.lacking(&dots, asks_all).len()
     }
 
@@ -65,7 +67,8 @@ impl<S: Storage> Node<S> {
     fn lacking(&mut self, dots: &DotSet, asks_all: bool) -> Vec<NodeId> {
         self.replication.on_awaited(self.cx.now.mono);
         let mut peers = self.cx.membership.data_peers();
-        peers.retain(|peer| self.handshakes.apart(peer, dots).0 > 0);
+        peers
+            .retain(|peer| self.handshakes.apart(peer, dots).0 > 0 || self.may_only_seem_to_have(peer, dots));
         for peer in &peers {
             match asks_all && !self.links().is_far(peer) {
                 true => self.cx.out.send(peer, Message::DurableRequest(dots.clone())),
@@ -73,6 +76,14 @@ impl<S: Storage> Node<S> {
             }
         }
         peers
+    }
+
+    /// A peer seems to have all dots of the origins that it has retired. That is true once this node has resynced from it, and
+    /// sync sessions have copied the edits of histories (regression `wait_under_a_retired_origin`).
+    fn may_only_seem_to_have(&self, peer: &NodeId, dots: &DotSet) -> bool {
+        let below = self.handshakes.seen_by(peer).map_or(0, |seen| seen.retired().below);
+        let has_retired = dots.origins().any(|origin| origin.generation() < below);
+        has_retired && (!self.handshakes.is_open(peer) || self.cx.replica.branch_missed_at.is_some())
     }
 }
 

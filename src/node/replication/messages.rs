@@ -139,6 +139,7 @@ impl<S: Storage> Node<S> {
     fn on_durable(&mut self, from: &NodeId, quorum: u64, dots: &DotSet) {
         self.handshakes.covers(from, dots);
         self.cx.replica.note_delivered(dots);
+        self.replication.acks.give_up_retired(&mut self.cx);
         self.replication.acks.on_durable(from, dots, quorum, &self.cx.membership, &mut self.cx.out);
         self.replication.pushes.on_durable(self.cx.now.mono, from, dots);
         self.follow_copy_waits(dots);
@@ -150,6 +151,7 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let known = self.handshakes.learn(cx, from, &pull.seen);
+        self.replication.acks.give_up_retired(cx);
         // A peer reports a dot as seen only after the write is durable there, so this also acknowledges the write.
         self.replication.acks.on_durable(from, &known, quorum, &cx.membership, &mut cx.out);
         if !known.includes(cx.replica.seen()) {

@@ -145,6 +145,7 @@ impl Replica {
         let mut versions: Vec<Version> =
             record.versions().iter().filter(|version| version.dot != dot).cloned().collect();
         self.mark(new.dot);
+        self.last_reissued = Some(new.dot);
         versions.push(new);
         versions.sort_by_key(|version| version.dot);
         self.set_row(store, key, &Row { versions }, record.versions())

@@ -133,6 +133,25 @@ impl Acks {
         self.on_tick(cx)
     }
 
+    /// Ends the wait of the writes whose origins are retired. Peers confirm each dot of these, also one that a removed member has
+    /// made since (regression `confirmation_under_a_retired_origin`).
+    pub(crate) fn give_up_retired(&mut self, cx: &mut Context<impl Storage>) {
+        let below = cx.replica.collected().retired().below;
+        let retired = self.pending.keys().take_while(|dot| dot.origin.generation() < below);
+        for dot in Vec::from_iter(retired.copied()) {
+            self.give_up(dot, &mut cx.out);
+        }
+    }
+
+    fn give_up(&mut self, dot: Dot, out: &mut Outbox) {
+        let pending = self.remove(dot);
+        let asked = pending.needed.nodes;
+        // There may be enough copies, but too few within the quorum.
+        let acked = pending.acked().min(asked - 1);
+        let refusal = Refusal::AckTimeout { id: pending.entry.version.id(), acked, asked };
+        out.reply(pending.id, Reply::Refused(refusal));
+    }
+
     /// Lets the copies of a waiting write count only together with these versions, and asks the peers for them.
     pub(crate) fn require<S>(&mut self, cx: &mut Context<S>, write: Dot, below: DotSet) {
         if below.is_empty() {
@@ -196,12 +215,7 @@ impl Acks {
         let overdue: Vec<Dot> =
             self.pending.iter().filter(|(_, pending)| pending.deadline <= now).map(|(dot, _)| *dot).collect();
         for dot in overdue {
-            let pending = self.remove(dot);
-            let asked = pending.needed.nodes;
-            // There may be enough copies, but too few within the quorum.
-            let acked = pending.acked().min(asked - 1);
-            let refusal = Refusal::AckTimeout { id: pending.entry.version.id(), acked, asked };
-            cx.out.reply(pending.id, Reply::Refused(refusal));
+            self.give_up(dot, &mut cx.out);
         }
         if let Some(mut question) = self.question.take_if(|question| question.is_due(now)) {
             let held = self.still_held(&cx.store)?;

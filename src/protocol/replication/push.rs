@@ -185,6 +185,8 @@ impl Pushes {
     /// Owes the awaited dots that have arrived.
     pub(crate) fn follow_awaited(&mut self, seen: &DotSet) {
         self.awaited.retain(|peer, dots| {
+            // `seen` has all dots of a retired origin, also those that never arrived.
+            *dots = dots.of_origins(|origin| origin.generation() >= seen.retired().below);
             let arrived = dots.intersection(seen);
             if arrived.run_count() > 0 {
                 self.owed.entry(peer.clone()).or_default().union(&arrived);
