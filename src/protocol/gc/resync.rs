@@ -37,6 +37,7 @@ mod answers;
 mod parts;
 mod removal;
 mod requests;
+mod verdict;
 
 use std::collections::BTreeSet;
 use std::time::Duration;

@@ -1,5 +1,6 @@
 //! The peer's side of a resync: it answers the requests of a stale member.
 
+use super::verdict::{RecordSays, StaleVersion};
 use super::*;
 use crate::model::{Stamp, Strategy, Version};
 use crate::protocol::conflict::cell;
@@ -107,61 +108,68 @@ pub fn judge(
     if parts::is_question(held) {
         return parts::judge(store, known, policy, held);
     }
-    let Known { seen, collected } = known;
-    let is_retired = held.dot.origin.generation() < seen.retired().below;
-    let mut has_seen = rows::has_seen(store, seen, held.dot)?;
-    let mut outlives_deletes = held.tombstone;
-    let is_held = match rows::record(store, &held.key)? {
-        // The corrupt record is a later one, if the version is older than a collected delete.
-        Record::Corrupt
-            if !policy.keeps_concurrent()
-                && !held.tombstone
-                && evidence::is_deleted(store, &held.key, held.stamp)? =>
-        {
-            return Ok(if has_seen { ResyncVerdict::Remove } else { ResyncVerdict::Orphan });
-        }
-        // The corrupt record may contain the version, so this node does not treat it as missing.
-        Record::Corrupt => true,
-        record => {
-            let versions = record.versions();
-            if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
-                return Ok(ResyncVerdict::Remove);
-            }
-            has_seen |= is_retired && cell::stale::has_as_lasting(policy, versions, held.dot);
-            // The member could spread a deleted value before the later version of this node reaches it.
-            let is_replaced = has_successor(policy, versions, held);
-            if is_replaced && evidence::is_deleted(store, &held.key, held.stamp)? {
-                return Ok(if has_seen { ResyncVerdict::Remove } else { ResyncVerdict::Orphan });
-            }
-            // Another stale member may have brought the older version after a later delete was collected.
-            outlives_deletes |= merge::outlives_deletes(policy, versions, held.stamp, &held.replaces)
-                && (policy.keeps_concurrent() || !evidence::is_deleted(store, &held.key, held.stamp)?);
-            // A strategy that applies or drops the member's branch must know that its value was deleted.
-            let is_truncated = has_seen && versions.iter().all(|version| version.dot != held.dot);
-            let follows_deletes =
-                policy.strategy().is_some_and(|it| !matches!(it, Strategy::PreferLocal | Strategy::Fail));
-            let is_before_delete = follows_deletes && evidence::is_deleted(store, &held.key, held.stamp)?;
-            // A first edit has no base whose removal would take it along. Side notes have no timestamp.
-            if is_before_delete && !has_seen && held.stamp > Stamp::default() {
-                return Ok(ResyncVerdict::Orphan);
-            }
-            let is_of_deleted = is_truncated && is_before_delete;
-            merge::accounts_for(policy, has_seen, versions, held.dot, held.stamp) && !is_of_deleted
-                || cell::stale::is_continued(policy, versions, collected, held.dot)
-        }
-    };
-    Ok(if is_held && (has_seen || !is_retired) {
-        ResyncVerdict::Keep
-    } else if !rows::dots(store, held.dot, held.dot, 1)?.is_empty() {
-        // The log still contains the version, so this node lost the row and did not delete the version.
-        ResyncVerdict::Keep
-    } else if has_seen {
-        ResyncVerdict::Remove
-    } else if is_held || outlives_deletes || held.stamp > rows::gc_watermark(store, rows::chunk(&held.key))? {
-        if is_retired { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
-    } else {
-        ResyncVerdict::Orphan
-    })
+    let is_retired = held.dot.origin.generation() < known.seen.retired().below;
+    let has_dot = rows::has_seen(store, known.seen, held.dot)?;
+    let record = rows::record(store, &held.key)?;
+    let is_moved = is_retired && cell::stale::has_as_lasting(policy, record.versions(), held.dot);
+    // A resync of this node takes a deleted edit out of `seen`, but not out of the GC cut. An edit that looked new would stay
+    // (regression `resync_of_a_history_from_a_resynced_peer`).
+    let is_in_cut =
+        known.collected.contains(held.dot) && held.dot.origin.generation() >= known.collected.retired().below;
+    let was_removed =
+        !has_dot && is_in_cut && policy.is_history() && evidence::is_deleted(store, &held.key, held.stamp)?;
+    let is_seen = has_dot || is_moved || was_removed;
+    let record_says = compare(store, known.collected, policy, held, is_seen, &record)?;
+    StaleVersion { record_says, is_seen, is_retired }.verdict(
+        || Ok(!rows::dots(store, held.dot, held.dot, 1)?.is_empty()),
+        || Ok(held.stamp > rows::gc_watermark(store, rows::chunk(&held.key))?),
+    )
+}
+
+/// Compares a version of a stale member with this node's record, and with its evidence of deletes.
+fn compare(
+    store: &impl Read,
+    collected: &DotSet,
+    policy: Policy,
+    held: &HeldVersion,
+    is_seen: bool,
+    record: &Record,
+) -> Result<RecordSays, StorageError> {
+    let is_before_delete = || evidence::is_deleted(store, &held.key, held.stamp);
+    if matches!(record, Record::Corrupt) {
+        // The record may contain the version, unless it is later than a collected delete that has beaten the version.
+        let is_later = !policy.keeps_concurrent() && !held.tombstone && is_before_delete()?;
+        return Ok(if is_later { RecordSays::Deleted } else { RecordSays::Accounted });
+    }
+    let versions = record.versions();
+    if merge::loses_to_collected(policy, versions, collected, held.dot, held.stamp) {
+        return Ok(RecordSays::Beaten);
+    }
+    // The member could spread the value before its successor reaches it (regression `deleted_value_behind_a_later_tombstone`).
+    if has_successor(policy, versions, held) && is_before_delete()? {
+        return Ok(RecordSays::Deleted);
+    }
+    // An older version in the record shows that no delete came later, unless another stale member has brought it back.
+    let has_older = merge::outlives_deletes(policy, versions, held.stamp, &held.replaces);
+    let is_brought_back = has_older && !policy.keeps_concurrent() && is_before_delete()?;
+    let follows_record = has_older && !is_brought_back;
+
+    // A strategy that applies or drops the member's branch must know that its value was deleted.
+    let follows_deletes =
+        policy.strategy().is_some_and(|it| !matches!(it, Strategy::PreferLocal | Strategy::Fail));
+    let is_of_deleted_value = follows_deletes && is_before_delete()?;
+    // A first edit has no base whose removal would take it along. Side notes have no timestamp.
+    if is_of_deleted_value && !is_seen && held.stamp > Stamp::default() {
+        return Ok(RecordSays::Deleted);
+    }
+    let is_truncated = is_seen && versions.iter().all(|version| version.dot != held.dot);
+    let went_with_delete = is_truncated && is_of_deleted_value;
+    let is_merged = merge::accounts_for(policy, is_seen, versions, held.dot, held.stamp) && !went_with_delete;
+    if is_merged || cell::stale::is_continued(policy, versions, collected, held.dot) {
+        return Ok(RecordSays::Accounted);
+    }
+    // A tombstone cannot restore a value.
+    Ok(if follows_record || held.tombstone { RecordSays::OutlivesDeletes } else { RecordSays::Nothing })
 }
 
 /// The retired origins of which this node still knows each dot that the cluster has seen. A disk forgets the oldest first.
