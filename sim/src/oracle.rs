@@ -148,7 +148,6 @@ impl Oracle {
     /// Sets the greatest error of the run's wall clocks. Needed to judge expiry and most timestamps.
     pub fn set_clock_bounds(&mut self, bounds: ClockBounds) {
         self.clock_bounds = Some(bounds);
-        self.facts.have_clocks_drifted = !bounds.are_within_drift();
     }
 
     /// Sets which keys have histories or siblings.

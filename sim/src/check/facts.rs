@@ -105,9 +105,9 @@ pub struct NodeFacts {
 pub struct Facts {
     /// Keys of which some node's record was corrupted at any time.
     pub ever_corrupt: BTreeSet<KeyNo>,
-    /// Whether two clocks differ by more than nodes allow, at any time.
-    pub(crate) have_clocks_drifted: bool,
-    /// Those whose corrupt record may have had the only copy of a version.
+    /// The latest time that the wall clock of its node showed during each acknowledged write.
+    pub(crate) clock_of_write: BTreeMap<VersionNo, WallTime>,
+    /// The keys whose corrupt record may have had the only copy of a version.
     pub(crate) lost_with_record: BTreeSet<KeyNo>,
     /// The vote results that came back with an import, a backup or a clone, once for each time.
     pub(crate) returned_votes: BTreeMap<Key, Vec<Version>>,

@@ -18,11 +18,16 @@ pub fn resurrected(facts: &Facts, found: Option<VersionNo>, floor: Floor) -> Opt
 /// Whether `found` was written after `other`, although `other` has a much later timestamp. A clock that was far ahead
 /// wrote `other`. A node with a new disk may not know `other` when it writes `found`.
 pub fn follows_wrong_clock(facts: &Facts, found: VersionNo, other: VersionNo) -> bool {
-    let is_far = facts.rank(other).stamp.0 > facts.rank(found).stamp.0 + FAR_MILLIS;
-    // Its node may have ignored `other` as too far ahead, and then lost its record. The clock has moved on since.
-    let may_be_forgotten =
-        facts.have_clocks_drifted && facts.ever_corrupt.contains(&facts.version(other).key);
-    found > other && (is_far || may_be_forgotten)
+    let is_far_from = |millis: u64| facts.rank(other).stamp.0 > millis + FAR_MILLIS;
+    // A write over a corrupt record follows no timestamp that is far ahead of its node's clock. Later writes follow that write.
+    let key = facts.version(other).key;
+    let has_ignored = |write: VersionNo| {
+        write > other && facts.clock_of_write.get(&write).is_some_and(|wall| is_far_from(wall.0))
+    };
+    let is_followed = |write: VersionNo| write == found || facts.rank(write).loses_to(facts.rank(found));
+    let is_forgotten = facts.ever_corrupt.contains(&key)
+        && facts.key(key).versions.iter().any(|&write| has_ignored(write) && is_followed(write));
+    found > other && (is_far_from(facts.rank(found).stamp.0) || is_forgotten)
 }
 
 /// Whether `other` only keeps a write expired after a clock was set back, and `found` beats that write. Such a version is no

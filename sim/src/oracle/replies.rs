@@ -147,6 +147,7 @@ impl Oracle {
         }
         let version = self.observe_acked(sighting, op, id);
         self.facts.key_mut(op.key).acked.push((version, op.node));
+        self.facts.clock_of_write.extend(op.wall.map(|wall| (version, wall)));
         if op.durability_epoch == self.durability_epoch && !keeps_stamp {
             let stamp_of = |top| self.facts.rank(top).stamp;
             let of_key = op.floor.top.map(stamp_of).map(|(millis, counter)| Stamp { millis, counter });
