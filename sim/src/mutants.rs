@@ -60,7 +60,7 @@ pub struct Mutant {
     /// The kind of runs that must find it.
     #[serde(default)]
     pub hunt: HuntingGround,
-    /// The scenario to try first, until the table has a row.
+    /// The scenario to try first, before the one in its row of the table.
     pub scenario: Option<String>,
     /// The effect of the bug, in one sentence.
     pub effect: String,

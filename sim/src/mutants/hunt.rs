@@ -10,7 +10,7 @@ use crate::crash_points::{self, Failure};
 use crate::members::scenarios;
 use crate::panics::catch_panic;
 use crate::run::{self, RunOptions, WorldKind};
-use crate::scenario::parse::{all_scenarios, load};
+use crate::scenario::parse::{all_scenarios, load, scenarios_in};
 use crate::scenario::{OnCrash, Scenario};
 use crate::{file_damage, plan, shrink};
 
@@ -89,9 +89,14 @@ pub fn hunt_with(mutant: Option<&Mutant>, shrinking: Shrinking) -> Result<Option
     let needs_placement = ground == HuntingGround::Partitions;
     if class == Class::Hard {
         let table = std::fs::read_to_string(source::workspace().join("sim/MUTANTS.md")).unwrap_or_default();
-        let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id).or(mutant.scenario.as_deref()));
+        let named = mutant.and_then(|mutant| mutant.scenario.as_deref());
+        let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id));
         let mut names = Vec::from_iter(all_scenarios());
-        names.sort_by_key(|name| Some(name.as_str()) != last);
+        // Regressions are short, and each was written for a bug.
+        let regressions = scenarios_in(&source::workspace().join("scenarios/regressions"));
+        names.sort_by_key(|name| {
+            (Some(name.as_str()) != named, Some(name.as_str()) != last, !regressions.contains(name))
+        });
         for name in names {
             let scenario = load(&name)?;
             if needs_placement && scenario.placements().next().is_none() {

@@ -19,7 +19,8 @@ const PLACEHOLDER: &str = "IS_ON";
 pub struct Replacement {
     /// The path of the file in the workspace.
     pub file: String,
-    /// The search for `find` starts at this text, for example at the name of a function. Default: the whole file.
+    /// The search for `find` starts at this text, for example at the name of a function, and ends at the next function.
+    /// Default: the whole file.
     pub after: Option<String>,
     /// The text to replace. Without `after` it must occur exactly once.
     pub find: String,
@@ -60,6 +61,15 @@ impl Replacement {
             1 => {}
             count if self.after.is_none() => return Err(format!("`find` occurs {count} times; add `after`")),
             _ => {}
+        }
+        // A text that has left its function must not be found in a later one, where the bug would be another.
+        if let Some(after) = &self.after
+            && rest
+                .find(find)
+                .and_then(|at| rest.get(after.trim().len()..at))
+                .is_some_and(|gap| gap.contains("fn "))
+        {
+            return Err("`find` occurs only in a later function than `after`".to_owned());
         }
         let is_on = format!("crate::mutants::is_on({id:?})");
         Ok(format!("{before}{}", rest.replacen(find, &replace.replace(PLACEHOLDER, &is_on), 1)))

@@ -50,6 +50,12 @@ fn an_edit_with_an_ambiguous_or_missing_text_is_refused() {
 }
 
 #[test]
+fn an_edit_does_not_slide_into_a_later_function() {
+    let slid = edit(Some("fn one"), "x;", "y;").apply("fn one() { z; }\nfn two() { x; }", "some-bug");
+    assert!(slid.unwrap_err().contains("later function"));
+}
+
+#[test]
 fn a_failure_names_the_mutant_and_the_file() {
     let mut mutant = ALL[0].clone();
     mutant.edits = vec![edit(None, "no such text", "IS_ON")];
