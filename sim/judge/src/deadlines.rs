@@ -14,7 +14,8 @@ impl<'a> Case<'a> {
         let Some(ttl) = write.ttl() else { return false };
         let clocks = &self.cluster.clocks;
         // A peer answers for a node that catches up, and for keys that the node does not hold.
-        let is_asked_elsewhere = self.is_placed(by) || write.is_routed || self.read.is_majority;
+        let is_asked_elsewhere =
+            self.is_placed(by) || write.is_routed || self.read.is_majority || self.may_go_to_keeper(by);
         let latest = match is_asked_elsewhere {
             true => clocks.fastest(by.ended),
             false => clocks.hybrid(by.node, by.began, by.ended).max(clocks.confirmed(by.ended)),
@@ -24,19 +25,11 @@ impl<'a> Case<'a> {
         let has_passed = |start: u64| latest >= start.saturating_add(ttl.as_millis() as u64);
         // A timestamp follows the earlier writes, but a deadline follows the clock of the node that has carried out the write.
         let Moment { node, began, ended, .. } = write.at;
-        // A node that catches up sends the commands on a collection to its keeper.
-        let may_catch_up = || {
-            let mut peers = (0..self.cluster.nodes.len()).filter(|peer| *peer != node);
-            !self.subject.facts.elements.is_empty()
-                && peers.any(|peer| {
-                    self.cluster.nodes[peer].has_started_by(ended)
-                        && !self.cluster.network.were_steady([node, peer], began, ended)
-                })
-        };
-        let writer_clock = || match self.is_placed(write.at) || write.is_routed || may_catch_up() {
-            true => clocks.slowest(began, ended),
-            false => clocks.range(node, began, ended).0,
-        };
+        let writer_clock =
+            || match self.is_placed(write.at) || write.is_routed || self.may_go_to_keeper(write.at) {
+                true => clocks.slowest(began, ended),
+                false => clocks.range(node, began, ended).0,
+            };
         // A node that is far ahead counts a new deadline by the clocks of its peers, and hides the value by its own.
         let time_of_peers = || {
             let own = clocks.range(node, began, ended).1;
@@ -49,6 +42,16 @@ impl<'a> Case<'a> {
             || has_passed(write.stamps.0.0)
             || self.excuses(Limit::ClockBehind, || has_passed(writer_clock()))
             || self.excuses(Limit::ClocksDiffer, || time_of_peers().is_some_and(has_passed))
+    }
+
+    /// A node that catches up sends the commands on a collection to its keeper.
+    fn may_go_to_keeper(&self, Moment { node, began, ended, .. }: Moment) -> bool {
+        let mut peers = (0..self.cluster.nodes.len()).filter(|peer| *peer != node);
+        !self.subject.facts.elements.is_empty()
+            && peers.any(|peer| {
+                self.cluster.nodes[peer].has_started_by(ended)
+                    && !self.cluster.network.were_steady([node, peer], began, ended)
+            })
     }
 
     /// The latest time that the deadline of a write can be.
@@ -135,7 +138,10 @@ impl<'a> Case<'a> {
             self.subject.facts.elements.is_empty() && string.puts.len() + string.adds.len() == 1;
         let is_in_time = is_only_value || !self.may_expire(life, renewal.at) && self.saw(value, renewal.at);
         let is_longer = renewal.lifetime() == Lifetime::Forever || !self.may_expire(renewal, self.read.at);
+        // A write beats the change that has not seen it, and its own deadline then ends the increments.
+        let is_beaten = life.at != value.at && life.value().is_some() && !self.saw(life, renewal.at);
         renewal.at != life.at
+            && !is_beaten
             && is_longer
             && is_in_time
             && !self.may_see(renewal, life.at)

@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
+use reknit::model::{Causality, Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
 use reknit::protocol::conflict::siblings;
 
 use super::dump::Dump;
@@ -191,7 +191,10 @@ impl SiblingChecker {
             let all: BTreeSet<Dot> = held.flat_map(|(_, dots)| dots.iter().copied()).collect();
             let mut may_be_gone = facts.replaced_by(facts.versions.values());
             may_be_gone.union(&self.orphaned);
-            running.values().for_each(|dump| may_be_gone.union(&facts.replaced_unseen(&dump.collected)));
+            for dump in running.values() {
+                may_be_gone.union(&facts.replaced_unseen(&dump.collected));
+                may_be_gone.union(&facts.replaced_by_equal(&dump.collected));
+            }
             let expected = all.iter().filter(|dot| facts.is_permanent(**dot) && !may_be_gone.contains(**dot));
             let expected: BTreeSet<Dot> = expected.copied().collect();
             let replaced =
@@ -234,7 +237,15 @@ impl SiblingFacts {
     /// The dots that these versions replace.
     fn replaced_by<'a>(&self, versions: impl Iterator<Item = &'a Version>) -> DotSet {
         let mut out = DotSet::default();
-        versions.for_each(|version| out.union(&siblings::replaces(version)));
+        let is_lww = |version: &Version| version.causality == Causality::None;
+        for version in versions {
+            out.union(&siblings::replaces(version));
+            // Before the key got its policy, the later write won.
+            if is_lww(version) {
+                let beaten = self.versions.values().filter(|old| is_lww(old) && old.stamp < version.stamp);
+                out.union(&beaten.map(|old| old.dot).collect());
+            }
+        }
         out
     }
 
@@ -245,6 +256,14 @@ impl SiblingFacts {
         let unseen = self.replaced_by_acked.iter().filter(|(dot, _)| is_unseen(dot));
         unseen.for_each(|(_, replaced)| out.union(replaced));
         out
+    }
+
+    /// The collected versions whose place an unobserved write of the same value may have taken. Its successors need not name them.
+    fn replaced_by_equal(&self, collected: &DotSet) -> DotSet {
+        let is_repeated =
+            |version: &&Version| self.unobserved.iter().any(|(value, ..)| *value == version.value);
+        let repeated = self.versions.values().filter(is_repeated).map(|version| version.dot);
+        repeated.filter(|dot| collected.contains(*dot)).collect()
     }
 
     /// Whether a version stays until another one replaces it: it neither expires nor is garbage-collected.
@@ -293,6 +312,7 @@ impl SiblingFacts {
         let mut may_be_gone = self.replaced_by(self.versions.values());
         may_be_gone.union(orphaned);
         may_be_gone.union(&self.replaced_unseen(collected));
+        may_be_gone.union(&self.replaced_by_equal(collected));
         // The peer of a resync may not have sent its write yet. Every resync leaves a GC cut.
         for (_, dots) in self.held.iter().filter(|(peer, _)| *peer != node && !collected.is_empty()) {
             may_be_gone.union(&self.replaced_unseen(&dots.iter().copied().collect()));

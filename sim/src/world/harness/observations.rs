@@ -251,7 +251,9 @@ impl Harness {
         let calm_after = membership::calm_after(&self.nodes[node].settings.timing);
         if self.scenario.sites.are_used() {
             let down = self.member_in(event).filter(|_| event.name == "member-down");
-            if let Some(member) = down.filter(|member| self.are_in_touch(at, [node, *member])) {
+            if let Some(member) = down
+                .filter(|member| self.are_in_touch(at, [node, *member]) && !self.awaits_call(node, *member))
+            {
                 let text = format!("declared {} down, which it can reach", self.nodes[member].name);
                 self.report(at, Site::Log, Some(node), Finding::new(MEM_ACC, text));
             }

@@ -28,10 +28,13 @@ use crate::random::{self, MomentRng};
 use crate::scenario::{Boundary, Expectation, LastPhase, Step};
 use crate::trace::TraceEvent;
 use crate::world::order::Order;
+use crate::world::requests::ExpectedReply;
 use crate::world::settings::convergence_bound;
 
 /// Interval between two comparisons of the replicas while they converge.
 const COMPARE_INTERVAL: Duration = Duration::from_millis(50);
+/// The faults last at most this much longer than the last step, so that its reply can arrive.
+const LAST_REPLY_PATIENCE: Duration = Duration::from_secs(1);
 /// Upper limit of the time for which replicas must stay in sync. It matters if the scenario configures long
 /// intervals.
 const OBSERVATION_MAX: Duration = Duration::from_secs(60);
@@ -135,9 +138,23 @@ impl Harness {
                 self.note_outage(at, &step);
                 self.execute_and_follow(at, step);
             }
+            None if self.awaits_last_reply(at) => return Some(Order::Until(at + COMPARE_INTERVAL)),
             None => self.end_faults(at),
         }
         None
+    }
+
+    /// Whether the story expects a reply from a node that the end of the faults would restart for its release or its rules.
+    fn awaits_last_reply(&self, at: Duration) -> bool {
+        let is_outdated = |number: usize| {
+            let node = &self.nodes[number];
+            self.levels.held.contains(&number)
+                || node.rules_at_start != node.configured_rules(&self.scenario.config.policies)
+        };
+        let mut expected =
+            self.clients.pending.values().filter(|request| request.expected != ExpectedReply::Any);
+        self.scenario.timeline.last().is_some_and(|last| at < last.at + LAST_REPLY_PATIENCE)
+            && expected.any(|request| is_outdated(request.node))
     }
 
     /// Returns the order to read all disks. `purpose` says what the result is used for.

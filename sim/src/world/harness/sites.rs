@@ -13,7 +13,7 @@ use crate::check::{Finding, Phase, Site};
 use crate::links::FrameCopy;
 use crate::scenario::sites::SiteLink;
 use crate::scenario::{PlacementStep, Step, Timed};
-use crate::world::cables::ends;
+use crate::world::cables::{Cable, ends};
 
 /// The time after a fault or a start in which a member may still count as down, and in which a crash must be noticed.
 const UNREST: Duration = Duration::from_secs(90);
@@ -135,7 +135,16 @@ impl Harness {
         self.are_in_touch_despite(at, nodes, |_| false)
     }
 
-    /// The same, if some steps count as no faults.
+    /// Whether a node cannot reach a metered site before that dials. Such a site does not dial while it counts on a relay.
+    pub(super) fn awaits_call(&self, node: usize, site: usize) -> bool {
+        let name = &self.nodes[site].name;
+        let is_closed =
+            |cable: &Cable| !cable.is_open() && !cable.link.is_mutual && cable.link.ends[0] == *name;
+        self.scenario.sites.metered.contains(name)
+            && self.cables.get(&ends(node, site)).is_some_and(is_closed)
+    }
+
+    /// Like [`Harness::are_in_touch`], if some steps count as no faults.
     pub(super) fn are_in_touch_despite(
         &self,
         at: Duration,

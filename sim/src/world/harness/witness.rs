@@ -204,7 +204,14 @@ impl Harness {
 
     /// A client sends a request about a key, or an import.
     pub(super) fn witness_request(&mut self, at: Duration, node: usize, id: u64, request: &Request) {
-        let context = answers::context_of(request, &self.witness.contexts);
+        // The judge knows only the last policy of a key. Under an earlier one, a write may have replaced any value.
+        let has_former_policy = |key: &Key| {
+            self.nodes[node].rules_at_start.policies.of(key) != self.scenario.last_policies().of(key)
+        };
+        let context = match request {
+            Request::Put { key, .. } if has_former_policy(key) => answers::UNKNOWN_CONTEXT,
+            _ => answers::context_of(request, &self.witness.contexts),
+        };
         self.witness_asked(at, node, id, WitnessedQuestion::Request(request.clone(), context));
     }
 

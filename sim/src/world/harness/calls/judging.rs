@@ -36,6 +36,8 @@ pub(super) struct CallFacts {
     /// resync begins or ends, or a member comes or goes.
     epoch: u64,
     resyncing: BTreeSet<(usize, PartitionId)>,
+    /// The replicas of partitions that copy or have copied, and do not serve yet. No client has read their values.
+    gaining: BTreeSet<(usize, PartitionId)>,
     /// By node, the rows that all complete replicas had in this epoch while the node depended on them.
     owed: BTreeMap<usize, BTreeMap<Key, Vec<Version>>>,
     /// The time at which each replica last asked for a step of a stream.
@@ -93,6 +95,14 @@ impl Harness {
         replica: PartitionId,
         event: &str,
     ) {
+        let gaining = &mut self.calls.facts.gaining;
+        match event {
+            "bootstrap-started" | "bootstrap-finished" if replica != PartitionId::UNPLACED => {
+                gaining.insert((node, replica));
+            }
+            "partition-gained" | "partition-lost" => gaining.retain(|(of, _)| *of != node),
+            _ => {}
+        }
         match event {
             "resync" => drop(self.calls.facts.resyncing.insert((node, replica))),
             "resynced" | "resync-left" => drop(self.calls.facts.resyncing.remove(&(node, replica))),
@@ -147,6 +157,12 @@ impl Harness {
             .map(|(key, row)| (key.clone(), row.clone()))
             .collect();
         let moment = self.referee.lock().moment();
+        let is_served = |key: &Key| {
+            !self.calls.facts.gaining.contains(&(open.node, census.placement.partition_of(key.as_bytes())))
+        };
+        let doomed = deleted_by(&open.call.kind).filter(is_served);
+        let doomed =
+            doomed.map(|key| (key.clone(), self.referee.lock().values_at(open.node, &key))).collect();
         CallStart {
             at,
             epoch,
@@ -154,9 +170,7 @@ impl Harness {
             scope,
             census,
             owed,
-            doomed: deleted_by(&open.call.kind)
-                .map(|key| (key.clone(), self.referee.lock().values_at(open.node, &key)))
-                .collect(),
+            doomed,
             guards: self.guards(&open.call.kind),
             slowest_clock,
             groups,

@@ -38,12 +38,15 @@ pub(in crate::world) fn written_keys(action: &Action) -> Vec<&Bytes> {
     }
 }
 
+/// The context of a read that the judge does not know.
+pub(super) const UNKNOWN_CONTEXT: Context = Context::Read(usize::MAX);
+
 /// The siblings that a request replaces. `contexts` has the last read of each key.
 pub(in crate::world) fn context_of(request: &Request, contexts: &BTreeMap<Key, usize>) -> Context {
     match request {
         Request::Put { key, condition: Condition::Saw(_), .. }
         | Request::Delete { key, condition: Condition::Saw(_), .. } => {
-            Context::Read(contexts.get(key).copied().unwrap_or(usize::MAX))
+            contexts.get(key).map_or(UNKNOWN_CONTEXT, |read| Context::Read(*read))
         }
         Request::Put { condition: Condition::None, .. } => Context::None,
         _ => Context::Held,
