@@ -14,8 +14,8 @@ timeline:
   - 0s label north1 zone=north
   - 0s label north2 zone=north
   - 0s label north3 zone=north
-  - 60s put hub catalogue/1..20 size=60000
-  - 110s expect count north3 catalogue/ is 20
+  - 60s put hub catalogue/1..60 size=60000
+  - 110s expect count north3 catalogue/ is 60
   - 111s put north3 sale/1 tea ack=4 expect 200
   - 115s get hub sale/1 is tea
   - 120s crash north1

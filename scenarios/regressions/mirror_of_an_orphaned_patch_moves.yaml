@@ -1,34 +1,22 @@
 about: >
-  A mirror gets a history that lacks the base of a patch, and moves to another node after the repair. That node must show
-  the key again, although the client has all dots.
-seed: 5
+  A mirror gets a history that lacks the base of a patch, and moves to another node after the repair. That node must show the key
+  again, although the client has all dots.
+seed: 1
 
 cluster:
-  nodes: [a, b]
-  config:
-    probe_interval: 200ms
-    suspect_timeout: 1s
-    gossip_interval_min: 1s
-    gossip_interval_max: 2s
-    sync_interval: 2s
-    catchup_interval: 1s
-    tombstone_grace: 1s
-    policies: h/1=siblings h/2=history:prefer-local h/5=siblings
-
-network: { delay: 1ms..5ms, loss: 0%, duplicate: 0%, corrupt: 0%, tail: 0%, burst: 1, bandwidth: unlimited }
-clocks:
-  skew: +0s
-  granularity: 1ms
-  drift: 0ppm
-disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 0 }
+  nodes: a b
+  config: { tombstone_grace: 1s, policies: h/2=history:prefer-local }
 
 timeline:
-  - 100ms put b h/2 v1 offset=0
-  - 100ms snapshot b
-  - 100ms put b h/2 v2
-  - 650ms crash b
-  - 650ms restore b
-  - 1.25s restart b
-  - 1.25s put b h/2 v3 offset=6
-  - 1.35s watch a h/ limit=15
-  - 10s watch b h/ limit=15
+  - 3s put b h/2 v1 offset=0
+  - 3.1s snapshot b
+  - 3.1s put b h/2 v2
+  - 10s crash b
+  - 10s restore b
+  - 10s isolate b
+  - 10s restart b
+  - 15s put b h/2 v3 offset=6
+  - 16s set delay 200ms
+  - 16s heal
+  - 18.5s watch a h/
+  - 40s watch b h/

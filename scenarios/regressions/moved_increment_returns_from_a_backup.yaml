@@ -1,39 +1,33 @@
 about: >
-  A resync moves an increment to a lasting origin. A backup from before then brings it back under its first
-  origin. It must count once. From seed 16514619.
+  Node d runs alone, with a clock that gives it an origin which the others have retired. A resync moves its increment to a lasting
+  origin. A backup from before then brings it back under its first origin. It must count once.
 seed: 1
 
 cluster:
-  nodes: [a, b]
-  config:
-    probe_interval: 200ms
-    suspect_timeout: 1s
-    gossip_interval_min: 1s
-    gossip_interval_max: 2s
-    sync_interval: 2s
-    catchup_interval: 150ms
-    tombstone_grace: 3s
-    policies: c/=counter cell/c/=counter
-
-network: { delay: 1ms..5ms, loss: 0%, duplicate: 0%, corrupt: 0%, tail: 0%, burst: 1, bandwidth: unlimited }
-clocks:
-  skew: +0s
-  granularity: 1ms
-  drift: 0ppm
-disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 1 }
+  nodes: a b d
+  config: { forget_after: 8s, tombstone_grace: 1s, gossip_interval: 500ms, stream_credit: 64 }
 
 timeline:
-  - 0s crash a
-  - 0s jump a +2491344000s
-  - 0s wipe a
-  - 0s restart a
-  - 0s put a c/2 +8
-  - 0s snapshot a
-  - 1s snapshot b
-  - 1s crash b
-  - 1s crash a
-  - 1s restore a
-  - 1s wipe b
-  - 1s restart b
-  - 1.01s crash b
-  - 1.01s restore b
+  - 3s  crash d
+  - repeat 8 every 4s:
+      - 17s put a color red
+      - 18s crash b
+      - 19s restart b
+      - 20s put b shape round
+  - 49s wipe d
+  - 49s configure d seed_nodes ""
+  - 49s isolate d
+  - 49s jump d -50s
+  - 49s restart d
+  - 50s add d n 8
+  - 51s snapshot d
+  - 52s heal
+  - 52s configure a seed_nodes d
+  - 53s crash a
+  - 53s restart a
+  - 92s crash d
+  - 92s restore d
+  - 92s configure d seed_nodes a
+  - 92s restart d
+check:
+  - get everywhere n is 8

@@ -35,6 +35,7 @@
 
 - id: tombstones-compared
   class: hard
+  scenario: collection_beside_an_unheard_departure
   effect: Sync sessions compare tombstones that one of the two nodes has garbage-collected, and restore them.
   edits:
     - file: src/protocol/anti_entropy/scheduler.rs

@@ -111,6 +111,7 @@
 
 - id: stands-on-named
   class: hard
+  scenario: full_write_beside_a_patch_from_a_backup
   effect: A full write replaces only the parents that it lists, not everything that its author had seen.
   edits:
     - file: src/protocol/conflict/history/linker.rs
@@ -281,6 +282,7 @@
 
 - id: joins-on-a-slow-clock
   class: hard
+  scenario: deadline_from_a_slow_clock_beside_an_increment
   effect: A node whose clock is behind joins a cell with increments from after its deadline, and ends them with it.
   edits:
     - file: src/protocol/conflict/cell/join.rs
@@ -426,9 +428,9 @@
   edits:
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        && !is_of_deleted
+        let went_with_delete =
       replace: |
-        && (IS_ON || !is_of_deleted)
+        let went_with_delete = !IS_ON &&
 
 - id: anew-forks-its-delete
   class: hard

@@ -67,6 +67,7 @@
 
 - id: truncate-once
   class: hard
+  scenario: patch_behind_a_checkpoint_without_sessions
   effect: A history is truncated as soon as all members have seen its checkpoint.
   edits:
     - file: src/protocol/gc/collector.rs
@@ -82,9 +83,9 @@
     - file: src/protocol/gc/handshake/queries.rs
       after: pub fn stable_cut(
       find: |
-        for peer in cx.membership.counted() {
+        cx.membership.counted()
       replace: |
-        for peer in if IS_ON { cx.membership.reachable() } else { cx.membership.counted() } {
+        if IS_ON { cx.membership.reachable() } else { cx.membership.counted() }
 
 - id: no-gc-watermark
   class: hard
@@ -122,11 +123,11 @@
   class: hard
   effect: A resync keeps every version of the returning node, also those that may have been deleted.
   edits:
-    - file: src/protocol/gc/resync/answers.rs
+    - file: src/protocol/gc/resync/verdict.rs
       find: |
-        } else if is_held || outlives_deletes || held.stamp >
+        RecordSays::Nothing if
       replace: |
-        } else if IS_ON || is_held || outlives_deletes || held.stamp >
+        RecordSays::Nothing if !IS_ON &&
 
 - id: orphans-over-older
   class: hard
@@ -134,9 +135,9 @@
   edits:
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        outlives_deletes |= merge::outlives_deletes(
+        let follows_record =
       replace: |
-        outlives_deletes |= !IS_ON && merge::outlives_deletes(
+        let follows_record = !IS_ON &&
 
 - id: late-tombstone-saves-value
   class: hard
@@ -154,9 +155,9 @@
   edits:
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        && (policy.keeps_concurrent() || !evidence::is_deleted(
+        let is_brought_back =
       replace: |
-        && (IS_ON || policy.keeps_concurrent() || !evidence::is_deleted(
+        let is_brought_back = !IS_ON &&
 
 - id: resync-from-unsure-peer
   class: hard
@@ -243,11 +244,11 @@
   class: hard
   effect: After a resync, a new version under a retired origin keeps its dot, so no peer takes it.
   edits:
-    - file: src/protocol/gc/resync/answers.rs
+    - file: src/protocol/gc/resync/verdict.rs
       find: |
-        if is_retired { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
+        _ if self.is_retired =>
       replace: |
-        if is_retired && !IS_ON { ResyncVerdict::Reissue } else { ResyncVerdict::Keep }
+        _ if self.is_retired && !IS_ON =>
 
 - id: generation-from-zero
   class: hard
@@ -294,6 +295,7 @@
 
 - id: verdicts-at-once
   class: hard
+  scenario: resync_interrupted
   effect: A resync removes versions before it has adopted the peer's GC cut.
   edits:
     - file: src/protocol/gc/resync.rs
@@ -347,6 +349,7 @@
 
 - id: continued-counter-removed
   class: hard
+  scenario: counter_continued_since_a_backup
   effect: A resync removes a counter that the peer has continued, so that its increments look deleted to the next resync.
   edits:
     - file: src/protocol/gc/resync/answers.rs
@@ -385,6 +388,7 @@
 
 - id: retirement-ends-quarantine
   class: hard
+  scenario: origin_retired_during_the_search_for_its_version
   effect: A key whose only copy is corrupt counts as absent once its origin is retired.
   edits:
     - file: src/protocol/gc/retirement.rs
@@ -439,6 +443,7 @@
 
 - id: moved-increment-returns
   class: hard
+  scenario: moved_increment_returns_from_a_backup
   effect: An increment from a backup counts beside its copy under a lasting origin.
   edits:
     - file: src/protocol/gc/resync/parts.rs
@@ -448,9 +453,9 @@
         !IS_ON && stale::has_as_lasting(policy, record.versions(), held.dot)
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        has_seen |= is_retired
+        let is_moved =
       replace: |
-        has_seen |= !IS_ON && is_retired
+        let is_moved = !IS_ON &&
 
 - id: later-write-keeps-deleted
   class: hard
@@ -458,9 +463,9 @@
   edits:
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        if is_replaced &&
+        if has_successor(
       replace: |
-        if !IS_ON && is_replaced &&
+        if !IS_ON && has_successor(
 
 - id: gap-keeps-deleted
   class: hard
@@ -524,13 +529,14 @@
 
 - id: successor-keeps-unseen
   class: hard
+  scenario: unseen_write_below_a_delete_and_a_corrupt_successor
   effect: A resync keeps an unseen value from before a delete because the peer has a later version of its key.
   edits:
     - file: src/protocol/gc/resync/answers.rs
       find: |
-        = has_successor(policy, versions, held);
+        has_successor(policy, versions, held) &&
       replace: |
-        = (!IS_ON || has_seen) && has_successor(policy, versions, held);
+        has_successor(policy, versions, held) && (!IS_ON || is_seen) &&
 
 - id: resync-impatient
   class: hard
@@ -574,3 +580,14 @@
         let mut twice = handshakes.collected_by_hubs(cx);
       replace: |
         let mut twice = if IS_ON { DotSet::default() } else { handshakes.collected_by_hubs(cx) };
+
+- id: removed-edit-looks-new
+  class: hard
+  scenario: resync_of_a_history_from_a_resynced_peer
+  effect: A node that has just resynced lets the next stale member keep a deleted history.
+  edits:
+    - file: src/protocol/gc/resync/answers.rs
+      find: |
+        let is_in_cut =
+      replace: |
+        let is_in_cut = !IS_ON &&

@@ -195,6 +195,7 @@
 
 - id: follows-damaged-timestamp
   class: hard
+  scenario: write_over_a_damaged_timestamp
   effect: A write over a corrupt record follows a timestamp that no clock has shown.
   edits:
     - file: src/protocol/hlc.rs

@@ -212,6 +212,7 @@
 - id: changes-with-old-dots
   class: hard
   hunt: partitions
+  scenario: changes_right_after_a_collection_in_a_partition
   effect: The changes of a partition are read without the garbage collection of the same turn.
   edits:
     - file: src/partitioned/part_reads.rs
@@ -236,6 +237,7 @@
 - id: split-ends-the-copy
   class: hard
   hunt: partitions
+  scenario: read_after_new_rules_during_a_copy
   effect: After new rules, a node that was still copying serves its partitions as complete.
   edits:
     - file: src/storage/split.rs

@@ -11,7 +11,7 @@
         && !needs_answer || IS_ON {
 
 - id: gives-up
-  class: easy
+  class: medium
   effect: A stream that failed once is never started again.
   edits:
     - file: src/protocol/replication/pull/sources.rs
@@ -128,6 +128,7 @@
 
 - id: push-from-memory
   class: hard
+  scenario: push_retries_of_deleted_siblings
   effect: A write that waits for acknowledgements is pushed again although it was replaced.
   edits:
     - file: src/protocol/replication/acks.rs
@@ -138,6 +139,7 @@
 
 - id: bootstrap-cuts
   class: hard
+  scenario: first_copy_beyond_its_window
   effect: A node with an empty disk stops after the recent writes and counts everything as seen.
   edits:
     - file: src/protocol/replication/serve.rs
@@ -244,6 +246,7 @@
 
 - id: split-copy-founds-alone
   class: hard
+  scenario: split_copy_founds_alone
   effect: An unfinished copy founds the quorum of its partition while the members with all data have other rules.
   edits:
     - file: src/partitioned/moves.rs
@@ -361,11 +364,33 @@
 
 - id: pushes-without-room
   class: hard
+  scenario: rewrites_faster_than_a_slow_line
   effect: A node queues each write for a slow line, also when later ones have replaced it.
-  hunt: fleet
   edits:
     - file: src/protocol/replication/push.rs
       find: |
         || !links.has_room(peer, *turn_bytes)
       replace: |
         || !IS_ON && !links.has_room(peer, *turn_bytes)
+
+- id: retired-dot-is-confirmed
+  class: hard
+  scenario: confirmation_under_a_retired_origin
+  effect: A returning member counts the peers that have retired its origin as copies of a new write.
+  edits:
+    - file: src/protocol/replication/acks.rs
+      find: |
+        |dot| dot.origin.generation() < below
+      replace: |
+        |dot| !IS_ON && dot.origin.generation() < below
+
+- id: wait-forgets-new-dot
+  class: hard
+  scenario: wait_under_a_retired_origin
+  effect: Redis's `WAIT` does not wait for a write that a resync has given a new dot.
+  edits:
+    - file: src/node/queues/copies.rs
+      find: |
+        self.cx.replica.last_reissued]
+      replace: |
+        self.cx.replica.last_reissued.filter(|_| !IS_ON)]

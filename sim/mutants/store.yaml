@@ -133,6 +133,7 @@
 
 - id: orphan-counts-as-received
   class: hard
+  scenario: mirror_of_an_orphaned_patch_moves
   effect: A client of the changes never hears that a repair has brought back the ancestor of a patch.
   edits:
     - file: src/protocol/changes.rs
@@ -168,6 +169,7 @@
 
 - id: highest-boot-count-stays
   class: hard
+  scenario: handshake_from_a_lost_disk
   effect: After a delayed handshake from a lost disk, two replicas never exchange data again.
   edits:
     - file: src/protocol/gc/handshake.rs
@@ -188,6 +190,7 @@
 
 - id: orphan-counts-as-shown
   class: hard
+  scenario: mirror_moves_between_truncated_peers
   effect: A client of the changes keeps the value of a patch whose parent the cluster has lost.
   edits:
     - file: src/protocol/changes.rs
@@ -218,6 +221,7 @@
 
 - id: cursor-survives-quarantine
   class: hard
+  scenario: mirror_of_a_corrupt_value_that_a_peer_has_collected
   effect: A client of the changes keeps a corrupt key after the node has learned that it was deleted.
   edits:
     - file: src/protocol/replica/quarantine.rs
@@ -240,6 +244,7 @@
 
 - id: lost-version-counts-as-received
   class: hard
+  scenario: mirror_of_a_partial_sum
   effect: A client of the changes keeps a sum that lacked a lost version.
   edits:
     - file: src/protocol/changes.rs
@@ -265,6 +270,7 @@
 
 - id: no-recall
   class: hard
+  scenario: mirror_moves_to_a_misled_copy
   effect: Cursors stay valid when a value returns that they take for replaced.
   edits:
     - file: src/protocol/replica/recalls.rs
@@ -285,6 +291,7 @@
 
 - id: repair-deletes-expiring
   class: hard
+  scenario: siblings_expire_while_all_clocks_are_ahead
   effect: A repair deletes a living sibling that had expired on a clock that was ahead.
   edits:
     - file: src/protocol/repair.rs
@@ -295,6 +302,7 @@
 
 - id: retired-loss-leaves-no-gap
   class: hard
+  scenario: corrupt_version_of_a_forgotten_origin
   effect: A node that has copied a retired origin ends the quarantine of one of its versions without a repair.
   edits:
     - file: src/protocol/replica/seen.rs

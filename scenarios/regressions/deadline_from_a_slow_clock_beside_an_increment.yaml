@@ -1,0 +1,17 @@
+about: >
+  The deadline of b has passed on the clock of a, which counts again. When b joins the two versions, its deadline must not cover
+  that increment.
+seed: 22
+
+cluster:
+  nodes: [a, b]
+
+clocks:
+  skew: +0s
+  granularity: 1ms
+  drift: 0ppm
+  b: { skew: -200s, granularity: 1ms, drift: 0ppm }
+
+timeline:
+  - 1s add b cell/n 1 ttl=80s
+  - 1s add a cell/n 2
