@@ -14,7 +14,7 @@ pub(super) struct CopyFacts {
     pub has_recent: bool,
     /// Pushes have brought all that a finished copy has.
     pub equals_source: bool,
-    /// No entry has arrived for 30 s.
+    /// For 30 s, no entry has arrived, and no link has had a backlog.
     pub has_stalled: bool,
     /// A member of the quorum is reachable, or any member while there is no quorum.
     pub reaches_source: bool,
