@@ -586,11 +586,17 @@ fn join_counter(
 }
 
 /// The timestamp of a record that is only a tombstone. One far ahead of the clocks counts only in a cluster: peers remove it
-/// once it is in this node's cut, and a new member may then never receive it.
+/// once it is in this node's cut, and a new member may then never receive it. The same holds for a value that has expired
+/// (regression `expired_value_from_the_future_and_a_new_member`).
 fn waiting_tombstone(cx: &Context<impl Storage>, record: &Record) -> Option<Stamp> {
     let [only] = record.versions() else { return None };
-    let may_go = cx.membership.count() > 1 || !cx.replica.clock().is_far(only.stamp, cx.now);
-    (only.tombstone && may_go).then_some(only.stamp)
+    // Peers keep a cell until no renewal can come.
+    let has_expired = cx.replica.is_over(cx.now, only) && cell::of(only).is_none();
+    let counts = match cx.replica.clock().is_far(only.stamp, cx.now) {
+        true => cx.membership.count() > 1 && (only.tombstone || has_expired),
+        false => only.tombstone,
+    };
+    counts.then_some(only.stamp)
 }
 
 /// Removes a version from its row and keeps evidence of it. Returns whether the version was there.
