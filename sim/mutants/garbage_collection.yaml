@@ -252,6 +252,7 @@
 
 - id: generation-from-zero
   class: hard
+  scenario: history_on_a_new_disk_among_retired_origins
   effect: A node with a new disk writes under a generation that other members have retired.
   edits:
     - file: src/protocol/replica.rs

@@ -365,7 +365,7 @@ Exit status: 0 if all promises were kept, 1 if one was violated, 2 if the simula
 A single run writes its files to target/sim/SCENARIO-WORLD-SEED/: report.html for a browser, summary.json, trace.jsonl
 and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
 
-  just mutants [ID …]   mutation test: checks that known bugs are found; with no-shrink, it is faster and records no rows
+  just mutants [ID …]   mutation test: checks that known bugs are found; with no-shrink, it is faster, and the rows get no sizes
   just mutant ID …      runs the simulator with a known bug in the node; sim/MUTANTS.md lists them
   just measure [runs=KIND] [seconds=60] [seed=0] [ID …]
                         counts the hard mutants that generated runs find without their own scenarios; runs=drawn

@@ -321,14 +321,11 @@ fn stop_on_signal() -> Result<Arc<AtomicBool>> {
     Ok(stop)
 }
 
-/// Runs the mutation test with these mutants, or with all, and prints the kill table. Records it if all were found
-/// and shrunk.
+/// Runs the mutation test with these mutants, or with all, and prints and records the kill table.
 fn test_mutants(ids: &[&'static str], shrinking: Shrinking) -> Result<ExitCode> {
     let (table, is_good) = mutants::kill_table::table_with(ids, shrinking, |line| eprintln!("{line}"))?;
     print(&table)?;
-    if is_good && shrinking == Shrinking::On {
-        mutants::kill_table::record(&table)?;
-    }
+    mutants::kill_table::record(&table)?;
     Ok(exit_code(is_good))
 }
 

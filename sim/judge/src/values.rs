@@ -74,6 +74,13 @@ impl<'a> Case<'a> {
             return has_expired;
         }
         let Some(last) = self.earlier(&facts.renewals).next() else { return false };
+        // `limit:elements-outlive`: a clock that is far behind can set a deadline before the timestamp of the element.
+        let clocks = &self.cluster.clocks;
+        let setter = clocks.range(last.at.node, last.at.began, last.at.ended).0;
+        let deadline = last.ttl().map_or(u64::MAX, |ttl| setter.saturating_add(ttl.as_millis() as u64));
+        if clocks.is_far_ahead(put.stamps.1.0, setter) && put.stamps.1.0 >= deadline {
+            return false;
+        }
         let registers = facts.elements.values().flat_map(|elements| elements.values()).chain([&facts.string]);
         let lists = registers.flat_map(Register::lists).chain([&facts.renewals[..]]);
         lists

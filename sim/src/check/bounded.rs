@@ -11,8 +11,8 @@ use reknit::protocol::Message;
 use reknit::protocol::replication::push::size;
 use reknit::protocol::wire::message::Data;
 
-use super::Finding;
 use super::promises::BOUNDED;
+use super::{Dump, Finding};
 
 /// Number of measurements in the timeline of a run.
 const SAMPLES: u32 = 64;
@@ -92,6 +92,14 @@ impl Sizes {
         let messages = self.messages.iter().map(|(kind, bytes)| (format!("message {kind}"), *bytes));
         tables.chain(messages).collect()
     }
+}
+
+/// Checks that a calm node has retired again the origins whose ranges a corrupt record had brought back.
+pub(crate) fn judge_origins(disk: &Dump, bounds: &Bounds) -> Option<Finding> {
+    let (count, retired) = (disk.seen.origin_count(), disk.collected.retired());
+    let is_repaired = disk.seen.retired() < retired && disk.seen.includes_retired(retired);
+    let text = || format!("keeps the ranges of {count} origins, although it has retired the older ones");
+    (is_repaired && count > bounds.origins).then(|| Finding::new(BOUNDED, text()))
 }
 
 /// Checks the size of the entries in a message: several entries must stay within the limit together, but a single

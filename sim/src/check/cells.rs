@@ -24,6 +24,8 @@ pub const COUNTED_ELEMENT: &str = "cell";
 pub const BITS: u32 = 40;
 /// A shorter time to live ends before the last check, and a longer one outlasts the run.
 pub const LONG: Duration = Duration::from_secs(3600);
+/// Nodes follow no clock that is further ahead.
+const FAR: Duration = Duration::from_secs(60);
 
 /// Checks the keys under [`PREFIX`].
 #[derive(Debug, Default)]
@@ -368,12 +370,17 @@ impl KeyEnding<'_> {
     fn has_no_deadline(&self, increment: &CellOperation, until: WallTime) -> bool {
         let Some(done) = increment.done() else { return false };
         let made = WallTime(done.stamp.millis).min(increment.wall.unwrap_or(WallTime(u64::MAX)));
-        let lies_outside = |short: &Acknowledged| {
+        let lies_outside = |other: &CellOperation, short: &Acknowledged| {
             // A deadline that was set for the increment follows it, even if a clock was set back in between.
-            let is_for_it = increment.bit().is_some_and(|bit| short.shown & bit != 0);
+            let has_shown_it = increment.bit().is_some_and(|bit| short.shown & bit != 0);
+            // `limit:hidden-base`: a node that is far ahead counts on by the clock of its peers, and says so in its reply.
+            let is_far_ahead =
+                other.wall.zip(increment.wall).is_some_and(|(theirs, own)| own > theirs.after(FAR));
+            let is_for_it = has_shown_it || (is_far_ahead && done.deadline == short.deadline);
             short.deadline.is_some_and(|deadline| deadline <= made && !is_for_it || deadline > until)
         };
-        self.possible().filter(|other| other.is_short()).all(|other| other.done().is_some_and(lies_outside))
+        let mut short = self.possible().filter(|other| other.is_short());
+        short.all(|other| other.done().is_some_and(|done| lies_outside(other, done)))
     }
 
     /// If all deadlines are short, nothing is left that one of them was set for.

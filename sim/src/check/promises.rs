@@ -66,7 +66,7 @@ promises! {
     L_REPL = "L-REPL": "all records are equal, but a node has not seen all writes: a transfer never ended";
     NOFLAP = "NOFLAP": "a node kept changing its view of a member although there were no faults";
     WIRE = "WIRE": "a node accepted a damaged frame, built a message that the codec refuses, or a message changed when it was encoded and decoded";
-    BOUNDED = "BOUNDED": "a table grew with the age of the cluster, or a message has more entries than fit";
+    BOUNDED = "BOUNDED": "a table grew with the age of the cluster, retired origins came back, or a message has more entries than fit";
     ALIVE = "ALIVE": "a node did not reply to a read after all faults had ended";
     QUIET = "QUIET": "nodes in sync sent data, or more frames than probing needs";
     ARRIVES = "ARRIVES": "between sites, data took more than 1.5 times the time of its links, plus 30 s";

@@ -40,6 +40,7 @@ Bugs of partitions are hunted with the scenarios and the random runs of `sim par
 These mutants get no help from a written scenario.
 
 `just mutant ID seed=N world=fast shrink` replays a row. The times were measured with all cores in use.
+A row has no size if it is from `just mutants no-shrink`.
 
 | mutant | class | found by | check | after | shrunk to operations, faults, nodes | effect |
 |---|---|---|---|---|---|---|";

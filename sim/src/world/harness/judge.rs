@@ -98,6 +98,15 @@ impl Harness {
     fn judge_phase(&mut self, at: Duration, phase: Phase, records: &BTreeMap<usize, Dump>) {
         for (&node, records) in records {
             self.show_records(at, node, records);
+            let settings = &self.nodes[node].settings;
+            // A node looks at its origins at least once per grace period.
+            let has_looked =
+                settings.timing.tombstone_grace <= Duration::from_secs(1) && !self.oracle.has_rules();
+            if let Some(finding) =
+                crate::check::bounded::judge_origins(records, &settings.bounds).filter(|_| has_looked)
+            {
+                self.report(at, Site::Phase(phase), Some(node), finding);
+            }
             self.trace.record(
                 at,
                 Some(node),
