@@ -3,6 +3,8 @@ about: >
   b, which already knows the new members, it would have a majority of three. The other three are a majority of five, and none
   of them has the write.
 
+seed: 2
+
 cluster:
   nodes: a b c
   later: d e

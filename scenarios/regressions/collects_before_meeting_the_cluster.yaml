@@ -1,7 +1,7 @@
 about: >
   Two nodes restart with placement rules before they have met a member. Their partitions must not collect garbage until
   the nodes know the cluster.
-seed: 5
+seed: 9
 
 cluster:
   nodes: [a, b, c]

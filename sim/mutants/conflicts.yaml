@@ -423,7 +423,7 @@
 
 - id: delete-without-evidence
   class: hard
-  hunt: tiny
+  scenario: old_patch_after_a_collected_delete
   effect: A history forgets a truncated delete, so an old patch changes the new value.
   edits:
     - file: src/protocol/gc/resync/answers.rs

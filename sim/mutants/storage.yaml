@@ -233,13 +233,18 @@
 - id: state-unchecked
   class: easy
   hunt: storage
-  effect: A node reads its own state without verifying the checksum.
+  effect: A node reads its own state without verifying the checksums of its block and its page.
   edits:
     - file: src/storage/engine/block/checksum.rs
       find: |
         if is_intact {
       replace: |
         if is_intact || IS_ON {
+    - file: src/storage/engine/verified_file.rs
+      find: |
+        if page.checksum().map(PageExpectation::short) != Some(checksum) {
+      replace: |
+        if !IS_ON && page.checksum().map(PageExpectation::short) != Some(checksum) {
 
 - id: merged-rows-stay-valid
   class: hard

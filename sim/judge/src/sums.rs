@@ -120,6 +120,15 @@ impl<'a> Case<'a> {
         };
         self.possible(&slot.register.puts).chain(self.removals(slot)).any(replaces)
             || self.may_have_ended_with_key(add, slot.kind.is_some())
+            || self.excuses(Limit::IncrementsBelow3, || self.may_join_expired_counter(add))
+    }
+
+    /// Below cluster level 3, a counter has one deadline. It also ends the later increments of a node that had not seen it.
+    fn may_join_expired_counter(&self, add: &'a Write) -> bool {
+        let facts = self.subject.facts;
+        let mut lives = self.possible(&facts.renewals).chain(self.possible(&facts.string.puts));
+        self.is_below(EVIDENCE_LEVEL, add.at)
+            && lives.any(|life| !self.saw(life, add.at) && self.may_expire(life, self.read.at))
     }
 
     /// Whether an increment is in a backup that was restored in a cluster which may have retired its origin.

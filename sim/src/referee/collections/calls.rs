@@ -137,8 +137,13 @@ impl Referee {
             let is_copied = |key: &Key| {
                 !disk.complete.contains(&self.processes[&node].rules.partition_of(key.as_bytes()))
             };
-            let may_wait =
-                disk.is_outdated || keys.values().any(is_copied) || rows.any(|row| !row.corrupt.is_empty());
+            // So does a node that has missed writes before its start.
+            let is_behind =
+                self.processes[&node].backlog.iter().any(|(_, key, dot)| self.keys[key].misses(node, *dot));
+            let may_wait = disk.is_outdated
+                || is_behind
+                || keys.values().any(is_copied)
+                || rows.any(|row| !row.corrupt.is_empty());
             moments.push(CallMoment {
                 node,
                 may_wait,

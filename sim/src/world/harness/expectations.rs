@@ -29,6 +29,11 @@ impl EventCounts {
         }
     }
 
+    /// Whether a node has logged this event.
+    pub fn has(&self, name: &'static str, node: usize) -> bool {
+        self.counts.contains_key(&(name, node))
+    }
+
     /// Ignores all later events. The crashes that the harness causes itself are no part of the scenario.
     pub fn close(&mut self) {
         self.is_closed = true;

@@ -78,6 +78,8 @@ pub struct CollectionMonitor {
     pub(super) had_garbage: bool,
     /// Whether any replica has begun a resync.
     pub(super) has_resynced: bool,
+    /// Whether the operator has removed the members for which a resync waited.
+    pub(super) has_freed_resyncs: bool,
     /// All dots that any node has collected.
     collected: DotSet,
     /// The latest retirement of any node. `collected` lacks it if it held all dots of these origins already.

@@ -259,6 +259,9 @@ impl Harness {
                 until = until.max(since + membership::calm_after(&self.slowest_timing()));
             }
             self.progress = RunState::InSync { phase, until };
+        } else if at >= limit && phase == Phase::Quiet && self.frees_waiting_resyncs(at) {
+            self.progress =
+                RunState::Converging { phase, since, compare_at: at, limit: at + (limit - since) };
         } else if at >= limit + self.session_time() {
             if self.scenario.sites.are_used() {
                 self.report(at, Site::Phase(phase), None, LinkWork::judge_time(limit - since));
@@ -294,6 +297,20 @@ impl Harness {
         for node in waiting.collect::<Vec<_>>() {
             self.remove_missed_departures(at, node);
         }
+    }
+
+    /// Removes departed members once, as the event `resync-waits` tells an operator to. Returns whether there were any.
+    fn frees_waiting_resyncs(&mut self, at: Duration) -> bool {
+        let mut waiting = self.judged_nodes();
+        waiting.retain(|node| {
+            self.event_counts.has("resync-waits", *node) && !self.missed_departures(*node).is_empty()
+        });
+        if waiting.is_empty() || self.collections.has_freed_resyncs {
+            return false;
+        }
+        self.collections.has_freed_resyncs = true;
+        waiting.into_iter().for_each(|node| self.remove_missed_departures(at, node));
+        true
     }
 
     /// Asks a node to remove the members of whose departure it may not have heard.
