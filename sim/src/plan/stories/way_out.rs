@@ -44,6 +44,8 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
             Step::Copy { to, .. } => copies.extend(to),
             // A clone takes the identity of a cluster along, so the two clusters would rightly merge.
             Step::Clone { from, to } if copies.contains(from) != copies.contains(to) => return false,
+            // The files of a larger disk may not fit.
+            Step::Clone { to, .. } if story.config.small_disk.as_ref() == Some(to) => return false,
             Step::Call { node, call } => match call.kind {
                 CallKind::Export(_) => has_copy_exported |= copies.contains(node),
                 // The checks follow only the clients of the original, so they would not know these writes.

@@ -50,6 +50,8 @@ struct WatchedCall {
     moments: Vec<CallMoment>,
     /// The times of nodes without the keys. Such a node fetches strings, and counts deadlines by its own clock.
     times_elsewhere: BTreeSet<u64>,
+    /// Whether a pop was waiting for one of its keys when it began.
+    stands_behind_another: bool,
 }
 
 /// A moment at which a node may have run a call.
@@ -102,10 +104,14 @@ impl Referee {
         // One Redis is no model of siblings and histories.
         let keys = keys.map(|named| named.filter(|(_, key)| !self.policies.of(key).keeps_concurrent()));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
-            self.calls.open.insert(
-                id,
-                WatchedCall { commands, keys, moments: Vec::new(), times_elsewhere: BTreeSet::new() },
-            );
+            let is_before = |open: &WatchedCall| {
+                open.waits_for_item() && open.keys.keys().any(|name| keys.contains_key(name))
+            };
+            let stands_behind_another = self.calls.open.values().any(is_before);
+            let (moments, times_elsewhere) = Default::default();
+            self.calls
+                .open
+                .insert(id, WatchedCall { commands, keys, moments, times_elsewhere, stands_behind_another });
         }
     }
 
@@ -116,7 +122,7 @@ impl Referee {
             return;
         }
         let mut open = std::mem::take(&mut self.calls.open);
-        for WatchedCall { commands, keys, moments, times_elsewhere } in open.values_mut() {
+        for WatchedCall { commands, keys, moments, times_elsewhere, .. } in open.values_mut() {
             let before = ModelRedis { keys: self.contents(node, keys, now), now, ..ModelRedis::default() };
             let is_known = |(name, key): (&String, &Key)| {
                 disk.complete.contains(&self.processes[&node].rules.partition_of(key.as_bytes()))
@@ -209,11 +215,8 @@ impl Referee {
         });
         let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
         let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
-        // Waiting pops are served in order. One that waits for a slow keeper gets the item, so a later one may time out.
-        let is_before = |(other, open): (&u64, &WatchedCall)| {
-            *other < id && open.waits_for_item() && open.keys.keys().any(|name| call.keys.contains_key(name))
-        };
-        is_judged &= !(reply == "(nil)" && call.waits_for_item() && self.calls.open.iter().any(is_before));
+        // Waiting pops are served in order, so one may time out before it has had its turn.
+        is_judged &= !(reply == "(nil)" && call.waits_for_item() && call.stands_behind_another);
         let mut faults = Vec::new();
         let key = call.keys.values().next()?;
         for moment in call.moments.iter().cloned().chain(fetched) {

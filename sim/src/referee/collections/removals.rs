@@ -232,6 +232,12 @@ impl Referee {
         }
         let floor = bounds(&lives, now).0;
         if time >= floor {
+            // The index of a node keeps a deadline whose row has become corrupt unnoticed.
+            let is_corrupt =
+                |row: &Key| self.keys[row].disks.get(&node).is_some_and(|it| !it.corrupt.is_empty());
+            if self.life_rows_at(node, owner).keys().any(is_corrupt) {
+                return None;
+            }
             return Some(format!("swept an element of {time}, but only those before {floor} have expired"));
         }
         // With a new disk, a seed node is a cluster of its own until it meets the others, whose renewals are those of strangers.
