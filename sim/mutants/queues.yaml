@@ -28,8 +28,8 @@
         !IS_ON && !caller.held.includes(used)
 
 - id: pop-behind-backlog
-  class: medium
-  hunt: queues
+  class: hard
+  scenario: pop_behind_its_own_backlog
   effect: A keeper pops although bulk data lies before the answer, and the caller gives up.
   edits:
     - file: src/protocol/link/view.rs
