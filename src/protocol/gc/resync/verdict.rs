@@ -1,9 +1,9 @@
-//! What becomes of a version that a stale member holds. This node may have collected the delete that beat it, so the absence of
+//! The verdict on a version that a stale member holds. This node may have collected the delete that beat it, so the absence of
 //! a version proves nothing by itself.
 
 use crate::protocol::wire::message::ResyncVerdict;
 
-/// What this node's record of the key says about the version.
+/// The result of comparing the version with this node's record of the key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RecordSays {
     /// A version that all members have seen beats it.
