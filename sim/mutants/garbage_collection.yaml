@@ -402,8 +402,15 @@
 
 - id: repair-leaves-origins
   class: hard
-  effect: After a repair, a node proposes for ever to retire origins that all others have retired.
+  scenario: retired_version_repaired_without_a_stream
+  effect: After a repair, a node keeps the ranges of origins that all others have retired.
   edits:
+    # While all members answer, a new proposal would retire them, too.
+    - file: src/protocol/gc/retirement.rs
+      find: |
+        if count <= kept ||
+      replace: |
+        if IS_ON && cx.replica.seen().retired() < cx.replica.collected().retired() || count <= kept ||
     - file: src/protocol/gc/retirement.rs
       find: |
         cx.replica.retire_repaired();
@@ -520,6 +527,7 @@
 
 - id: truncation-undoes-checkpoint
   class: hard
+  scenario: checkpoint_beside_a_patch_with_a_lost_parent
   effect: A checkpoint no longer counts after its truncation if a patch also lacks a lost parent.
   edits:
     - file: src/protocol/conflict/history/dag.rs

@@ -317,10 +317,10 @@
   edits:
     - file: src/node/sync/damage.rs
       find: |
-        if is_lost {
+        // Cursors and peers would wait for the lost dots.
                             cx.replica.recall_cursors(&mut cx.rng);
       replace: |
-        if is_lost { if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
+        if !IS_ON { cx.replica.recall_cursors(&mut cx.rng); }
 
 - id: del-spares-expired
   class: hard

@@ -409,6 +409,7 @@ impl Oracle {
                 self.facts.is_return_unsettled = true;
             }
             "resynced" | "resync-left" => self.end_resync(node),
+            "record-lost" => self.cells.record_lost(&event.text),
             "garbage-collected" => self.tally.add(CountedEvent::Collection),
             "history-truncated" => self.tally.add(CountedEvent::Truncation),
             _ => {}

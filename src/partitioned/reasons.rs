@@ -132,6 +132,9 @@ impl<S: Storage> PartitionedNode<S> {
             let label = self.own.placement.rule_of(number).label_text();
             return format!("there is no node{label} that could own it");
         }
+        if let Some(silent) = self.serving_members(partition).first() {
+            return format!("{silent} has the data and does not answer");
+        }
         let down = self.alike().find(|(member, placement)| {
             member.state == MemberState::Down && placement.replica(number) == ReplicaState::Serving
         });

@@ -76,6 +76,8 @@ pub(crate) fn doubt_about(
 ) -> Result<Option<Doubt>, StorageError> {
     Ok(match record {
         Record::Corrupt => Some(Doubt::Corrupt),
+        // The row may be an older one that a stale peer has sent.
+        Record::Row(_) if store.get(Table::Quarantine, key.as_bytes())?.is_some() => Some(Doubt::Corrupt),
         Record::Row(row) if !policy.keeps_concurrent() => {
             let may_end = row.versions.iter().any(|it| it.tombstone || it.expires_at.is_some());
             if may_end && rows::may_lack_keys(store)? || rows::rebuilt::is_outdated(store)? {
@@ -84,7 +86,6 @@ pub(crate) fn doubt_about(
                 doubt_of_lag(store, record)?
             }
         }
-        Record::Row(_) if store.get(Table::Quarantine, key.as_bytes())?.is_some() => Some(Doubt::Corrupt),
         Record::Row(_) | Record::Absent if rows::may_lack_keys(store)? => Some(Doubt::NotCopied),
         Record::Row(_) | Record::Absent => doubt_of_lag(store, record)?,
     })

@@ -138,10 +138,22 @@ impl Hlc {
     }
 
     /// The monotonic clock stands still while a machine sleeps, so the word of the peers counts only for [`LEAP_DOUBT`].
+    fn recent_time_of_peers(&self, now: Now) -> Option<WallTime> {
+        let is_recent = self.peers.is_some_and(|told| now.mono.since(told.mono) < LEAP_DOUBT);
+        self.earlier_time_of_peers(now).filter(|_| is_recent)
+    }
+
+    /// The time for a replica without peers. The only replica of a partition still knows the clocks of the other members
+    /// (regression `only_owner_with_a_clock_ahead`).
+    pub(crate) fn time_alone(&self, now: Now) -> WallTime {
+        let steady = self.steady_time(now);
+        self.recent_time_of_peers(now).map_or(steady, |peers| peers.min(steady))
+    }
+
+    /// The times by which a write judges deadlines.
     pub(crate) fn for_writes(&self, now: Now) -> WriteClock {
         let own = self.read_millis(now);
-        let is_recent = self.peers.is_some_and(|told| now.mono.since(told.mono) < LEAP_DOUBT);
-        match self.earlier_time_of_peers(now).filter(|_| is_recent) {
+        match self.recent_time_of_peers(now) {
             Some(peers) => WriteClock { own, peers: peers.0, tolerance: self.tolerance().as_millis() as u64 },
             None => WriteClock::at(own),
         }

@@ -148,6 +148,12 @@ impl<'a> Case<'a> {
             .any(|loss| (at.began..=at.ended).contains(&loss.at))
     }
 
+    /// Whether a peer may have answered this read of a collection for a node that was copying it, and has lost it by `at`.
+    fn may_have_lost_borrowed(&self, read: Moment, at: Duration) -> bool {
+        let mut losses = self.cluster.nodes.iter().flat_map(|life| life.losses_of(self.subject.key));
+        !self.subject.facts.elements.is_empty() && losses.any(|loss| (read.began..=at).contains(&loss.at))
+    }
+
     /// Whether the disk of a node certainly has a write at a time, or one that has replaced it.
     pub fn holds(&self, write: &Write, node: usize, at: Duration) -> bool {
         self.has_on_disk(write, node, at, true)
@@ -163,7 +169,12 @@ impl<'a> Case<'a> {
             return true;
         }
         let is_on_this_disk = |since: Duration| loss.is_none_or(|loss| loss.at < since);
-        let was_sighted = |read: &Moment| read.node == node && read.ended < at && is_on_this_disk(read.began);
+        let was_sighted = |read: &Moment| {
+            read.node == node
+                && read.ended < at
+                && is_on_this_disk(read.began)
+                && !self.may_have_lost_borrowed(*read, at)
+        };
         if show_its_disk
             && write.sightings.borrow().iter().any(|read| was_sighted(read) && !self.is_placed(*read))
         {

@@ -17,8 +17,8 @@ pub(crate) struct Cluster<'a> {
     /// The time from which reads are final.
     pub settled: Duration,
     placed: Vec<PlacedPrefix>,
-    /// The times at which a cluster was founded.
-    foundings: Vec<Duration>,
+    /// The nodes that have founded a cluster.
+    founders: Vec<usize>,
 }
 
 /// All times are in ascending order.
@@ -67,7 +67,7 @@ impl<'a> Cluster<'a> {
             nodes: vec![NodeLife::default(); history.settings.nodes.len()],
             settled: NEVER,
             placed: Vec::new(),
-            foundings: Vec::new(),
+            founders: Vec::new(),
         };
         for (at, event) in &history.events {
             cluster.follow(*at, event);
@@ -84,7 +84,7 @@ impl<'a> Cluster<'a> {
                 life.stops.push(at);
                 if *has_handed_over { life.handovers.push(at) } else { life.removals.push(at) }
             }
-            Event::Founded(_) => self.foundings.push(at),
+            Event::Founded(node) => self.founders.push(*node),
             Event::Met(node, other) => self.nodes[*node].meetings.push((at, *other)),
             Event::Resyncs(node) => {
                 let life = &mut self.nodes[*node];
@@ -159,7 +159,13 @@ impl<'a> Cluster<'a> {
     /// Whether two nodes may still have belonged to clusters that were founded separately.
     pub fn were_separate(&self, one: usize, other: usize, at: Duration) -> bool {
         let has_met = self.nodes[one].meetings.iter().any(|(since, member)| *member == other && *since <= at);
-        one != other && !has_met && self.foundings.len() > 1
+        let has_company = |node: usize| self.nodes[node].meetings.iter().any(|(since, _)| *since <= at);
+        // Two nodes that reach only each other count their majority before they log a founding.
+        let is_left_out =
+            |founder, rest| self.founders.contains(&founder) && !has_company(founder) && has_company(rest);
+        one != other
+            && !has_met
+            && (self.founders.len() > 1 || is_left_out(one, other) || is_left_out(other, one))
     }
 
     /// Whether all nodes that have ever started were in step with each other during a period. Partitions then do not move either.

@@ -20,6 +20,8 @@ const SAMPLES: u32 = 64;
 pub(crate) const JUDGED_FROM: Duration = Duration::from_secs(24 * 3600);
 /// Growth that is always allowed, in bytes.
 const SLACK_BYTES: u64 = 1024;
+/// The bytes of one origin in a table of dots, or in the two sets that a node keeps about a peer.
+const ORIGIN_BYTES: u64 = 64;
 
 /// The sizes of one run.
 #[derive(Debug)]
@@ -32,6 +34,8 @@ pub struct Sizes {
     quarters: BTreeMap<String, [u64; 4]>,
     /// The largest message of each kind, in bytes.
     messages: BTreeMap<&'static str, u64>,
+    /// The restarts of a run that has too few for a retirement of origins, and the number of its nodes.
+    unretired: (u64, u64),
 }
 
 impl Sizes {
@@ -43,7 +47,24 @@ impl Sizes {
             samples: 0,
             quarters: BTreeMap::new(),
             messages: BTreeMap::new(),
+            unretired: (0, 0),
         }
+    }
+
+    /// Sets of dots grow with each restart until they have more origins than `bounds` allows.
+    pub(crate) fn with_restarts(self, restarts: usize, nodes: usize, bounds: &Bounds) -> Sizes {
+        let restarts = if nodes + restarts <= bounds.origins { restarts } else { 0 };
+        Sizes { unretired: (restarts as u64, nodes as u64), ..self }
+    }
+
+    fn slack(&self, table: &str) -> u64 {
+        let (restarts, nodes) = self.unretired;
+        let copies = match table {
+            "Seen" | "Collected" => 1,
+            "Meta" => nodes,
+            _ => 0,
+        };
+        SLACK_BYTES + copies * restarts * ORIGIN_BYTES
     }
 
     /// Whether the disks have to be measured now. Counts the measurement.
@@ -76,8 +97,8 @@ impl Sizes {
         if self.timeline < JUDGED_FROM {
             return Vec::new();
         }
-        let has_grown = |[_, early, _, late]: &[u64; 4]| *late > early / 2 * 3 + SLACK_BYTES;
-        let grown = self.quarters.iter().filter(|(_, quarters)| has_grown(quarters));
+        let has_grown = |table, [_, early, _, late]: &[u64; 4]| *late > early / 2 * 3 + self.slack(table);
+        let grown = self.quarters.iter().filter(|(table, quarters)| has_grown(table, quarters));
         let text = |(table, [_, early, _, late]): (&String, &[u64; 4])| {
             format!("table {table} grew from {early} to {late} bytes under the same load")
         };
@@ -137,5 +158,15 @@ mod tests {
     fn a_table_that_grows_with_age_is_found() {
         assert_eq!(judge(|day| 28 * day), ["BOUNDED"]);
         assert_eq!(judge(|day| 5_000 + 2_000 * (day % 7)), [""; 0]);
+    }
+
+    #[test]
+    fn only_sets_of_dots_may_grow_and_only_before_origins_retire() {
+        let slack = |restarts, table| {
+            Sizes::new(JUDGED_FROM).with_restarts(restarts, 21, &Bounds::default()).slack(table) - SLACK_BYTES
+        };
+
+        assert_eq!([slack(80, "Seen"), slack(80, "Meta"), slack(80, "Log")], [5_120, 107_520, 0]);
+        assert_eq!([slack(368, "Seen"), slack(368, "Meta")], [0, 0]);
     }
 }

@@ -39,6 +39,8 @@ pub struct CellChecker {
     /// The last such moment.
     last_loss: u64,
     had_departure: bool,
+    /// The number of corruptions, lost disks and dropped replicas.
+    copies_gone: u32,
     latest: Stamp,
 }
 
@@ -210,6 +212,7 @@ impl CellChecker {
     /// A disk was replaced. Operations that none of the `others` has seen may be lost.
     pub fn disk_replaced(&mut self, others: &[(&str, Dump)]) {
         self.may_lose_versions();
+        self.copies_gone += 1;
         for operation in self.keys.values_mut().flat_map(|history| &mut history.operations) {
             if let CellOutcome::Done(done) = &mut operation.outcome {
                 done.is_lost |= others.iter().all(|(_, disk)| !disk.seen.contains(done.dot));
@@ -226,6 +229,25 @@ impl CellChecker {
     /// A node left the cluster or was removed, or others believe so.
     pub fn departed(&mut self) {
         self.had_departure = true;
+    }
+
+    /// A node has dropped its replica.
+    pub(crate) fn handed_off(&mut self) {
+        self.may_lose_versions();
+        self.copies_gone += 1;
+    }
+
+    /// A node logs `record-lost` with this text. The sound copy may have gone with a node, a disk or a replica before anyone found the damage.
+    pub(crate) fn record_lost(&mut self, text: &str) {
+        if !self.had_departure && self.copies_gone < 2 {
+            return;
+        }
+        let named = self.keys.iter_mut().filter(|(key, _)| text.contains(&format!("record of {key};")));
+        for operation in named.flat_map(|(_, history)| &mut history.operations) {
+            if let CellOutcome::Done(done) = &mut operation.outcome {
+                done.is_lost = true;
+            }
+        }
     }
 
     /// Checks the values on all nodes that had the time to converge.

@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use reknit::model::{Key, PartitionId, Placement, QuorumState, Version};
+use reknit::model::{Causality, Key, PartitionId, Placement, QuorumState, Version};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::rows::{self, Record};
 use reknit::storage::split::stored_rules;
@@ -41,11 +41,17 @@ impl CallScope {
                 let (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>) = prefix_range(prefix);
                 let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
                 let quarantined = rows::quarantine(disk, range.0, usize::MAX)?;
+                let mut stored = rows::records(disk, range, usize::MAX, false)?;
+                // A stale peer may have sent an older value than the lost one.
+                stored.retain(|(key, record)| {
+                    !quarantined.contains(key)
+                        || !matches!(record.versions(), [only] if only.causality == Causality::None)
+                });
                 let corrupt = quarantined
                     .into_iter()
                     .filter(|key| self.contains(key))
                     .map(|key| (key, Record::Corrupt));
-                corrupt.chain(rows::records(disk, range, usize::MAX, false)?).collect()
+                corrupt.chain(stored).collect()
             }
         };
         // The referee judges collections, unless a lasting string hides them.

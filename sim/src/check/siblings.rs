@@ -104,8 +104,9 @@ impl SiblingChecker {
     /// `node` acknowledged the write `dot` to a client that had seen the dots `seen`.
     pub fn acked(&mut self, node: &str, key: &Key, dot: Dot, seen: Option<DotSet>) -> Option<Finding> {
         let facts = self.keys.entry(key.clone()).or_default();
-        let held_by_node = || facts.held.get(node).into_iter().flatten().copied().collect();
-        let replaced = seen.clone().unwrap_or_else(held_by_node);
+        // No message may have shown what the node has received, so it may hold what any node does.
+        let held = || facts.held.values().flatten().copied().collect();
+        let replaced = seen.clone().unwrap_or_else(held);
         facts.replaced_by_acked.insert(dot, replaced);
         facts.acked_unobserved.extend((!facts.versions.contains_key(&dot)).then_some(dot));
         facts.hold(node, dot);
@@ -260,10 +261,17 @@ impl SiblingFacts {
 
     /// The collected versions whose place an unobserved write of the same value may have taken. Its successors need not name them.
     fn replaced_by_equal(&self, collected: &DotSet) -> DotSet {
-        let is_repeated =
-            |version: &&Version| self.unobserved.iter().any(|(value, ..)| *value == version.value);
-        let repeated = self.versions.values().filter(is_repeated).map(|version| version.dot);
-        repeated.filter(|dot| collected.contains(*dot)).collect()
+        self.versions
+            .keys()
+            .copied()
+            .filter(|dot| collected.contains(*dot) && self.is_repeated(*dot))
+            .collect()
+    }
+
+    /// Whether a write with the value of this version has not been observed yet.
+    fn is_repeated(&self, dot: Dot) -> bool {
+        let version = self.versions.get(&dot);
+        version.is_some_and(|version| self.unobserved.iter().any(|(value, ..)| *value == version.value))
     }
 
     /// Whether a version stays until another one replaces it: it neither expires nor is garbage-collected.
@@ -344,6 +352,7 @@ impl SiblingFacts {
             seen.contains(**other)
                 && (self.is_permanent(**other) || !has_unobserved)
                 && !is_replaced_unobserved(**other)
+                && !self.is_repeated(**other)
                 && **other != dot
         };
         let missed = self.unreplaced.iter().find(is_missed)?;

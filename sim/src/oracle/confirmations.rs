@@ -11,7 +11,11 @@ use reknit::protocol::Message;
 
 /// The last question of each node about one group of keys.
 #[derive(Debug, Default)]
-pub(super) struct HandoffAnswers(BTreeMap<String, HandoffQuestion>);
+pub(super) struct HandoffAnswers {
+    questions: BTreeMap<String, HandoffQuestion>,
+    /// The damaged records that their nodes have not logged yet. A disk shows a finding one sync before the log does.
+    unlogged: BTreeSet<(String, Key)>,
+}
 
 #[derive(Debug, Default)]
 struct HandoffQuestion {
@@ -33,22 +37,29 @@ impl HandoffAnswers {
     }
 
     fn asked(&mut self, node: &str, number: u64) {
-        let last = self.0.entry(node.to_owned()).or_default();
+        let last = self.questions.entry(node.to_owned()).or_default();
         if last.number != number {
             *last = HandoffQuestion { number, ..HandoffQuestion::default() };
         }
     }
 
     fn answered(&mut self, node: &str, number: u64) {
-        for question in self.0.values_mut().filter(|question| question.number == number) {
+        for question in self.questions.values_mut().filter(|question| question.number == number) {
             question.answered_by.insert(node.to_owned());
         }
+    }
+
+    /// A record of a node is damaged.
+    pub fn corrupted(&mut self, node: &str, key: &Key) {
+        self.unlogged.insert((node.to_owned(), key.clone()));
     }
 
     /// A node logs an event.
     pub fn logged(&mut self, node: &str, event: &Event) {
         if event.name == "record-corrupt" {
-            for question in self.0.values_mut().filter(|question| question.answered_by.contains(node)) {
+            self.unlogged.retain(|(owner, key)| owner != node || !names(&event.text, key));
+            for question in self.questions.values_mut().filter(|question| question.answered_by.contains(node))
+            {
                 question.corrupt_since.push(event.text.clone());
             }
         }
@@ -56,9 +67,14 @@ impl HandoffAnswers {
 
     /// Whether a peer has found the key corrupt after it had answered the node's last question.
     pub fn is_outdated(&self, node: &str, key: &Key) -> bool {
-        let mut texts = self.0.get(node).into_iter().flat_map(|question| &question.corrupt_since);
-        texts.any(|text| text.contains(&format!("the record of {key} fails")))
+        let Some(question) = self.questions.get(node) else { return false };
+        question.corrupt_since.iter().any(|text| names(text, key))
+            || question.answered_by.iter().any(|peer| self.unlogged.contains(&(peer.clone(), key.clone())))
     }
+}
+
+fn names(text: &str, key: &Key) -> bool {
+    text.contains(&format!("the record of {key} fails"))
 }
 
 #[cfg(test)]
@@ -75,6 +91,7 @@ mod tests {
             |all: &HandoffAnswers| ["k", "l"].map(|key| all.is_outdated("a", &Key::from_path(key).unwrap()));
         let mut all = HandoffAnswers::default();
 
+        all.corrupted("b", &Key::from_path("k").unwrap());
         all.asked("a", 1);
         all.logged("b", &found);
         all.answered("b", 1);

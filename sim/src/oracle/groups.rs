@@ -47,6 +47,8 @@ pub(crate) struct Groups {
     strangers: BTreeSet<String>,
     /// The group of the corrupted record, until [`Groups::disk_replaced`] follows.
     corrupted: Option<usize>,
+    /// The nodes that have founded a cluster.
+    founders: BTreeSet<String>,
     pub(super) forwarding: Forwarding,
     /// Number of replicas that were dropped.
     drops: u64,
@@ -108,6 +110,7 @@ impl Groups {
             were_rules_mixed: false,
             strangers: BTreeSet::new(),
             corrupted: None,
+            founders: BTreeSet::new(),
             forwarding: Forwarding::default(),
             drops: 0,
             removals: 0,
@@ -289,6 +292,13 @@ impl Groups {
             // All replicas of the node share that disk.
             self.oracles().for_each(|oracle| oracle.histories.disk_filled());
         }
+        if event.name == "quorum-founded" && replica == PartitionId::UNPLACED {
+            self.founders.insert(node.to_owned());
+            if self.founders.len() > 1 {
+                // Each of two clusters has its own majorities, also in a partition that only one has founded yet.
+                self.oracles().for_each(|oracle| oracle.majorities.end());
+            }
+        }
         if event.name == "forgotten-returned" {
             // That member may bring writes of any partition.
             self.oracles().for_each(|oracle| oracle.facts.is_return_unsettled = true);
@@ -401,6 +411,7 @@ impl Groups {
     pub fn record_corrupted(&mut self, node: &str, key: &Key) {
         let group = self.group_of(key);
         self.corrupted = Some(group);
+        self.groups[group].confirmations.corrupted(node, key);
         self.groups[group].oracle.record_corrupted(node, key);
     }
 

@@ -83,7 +83,7 @@ impl Oracle {
         self.histories.handed_off(node);
         self.siblings.forget(node);
         self.counters.handed_off(node, others);
-        self.cells.may_lose_versions();
+        self.cells.handed_off();
         let node = self.facts.node_number(node);
         self.facts.forget(node);
         self.durability_epoch += 1;

@@ -18,6 +18,16 @@ fn failures(yaml: &str) -> Vec<String> {
     lines
 }
 
+/// The story cannot expect this by itself, because only the fast world corrupts records.
+#[test]
+fn a_corrupt_record_is_an_error_while_only_a_stale_peer_answers() {
+    let story = include_str!("../../../scenarios/regressions/corrupt_record_and_a_stale_peer.yaml");
+    let expecting = |answer| failures(&story.replace("25s read a k", &format!("25s read a k is {answer}")));
+
+    assert_eq!(expecting("failed"), [""; 0]);
+    assert_eq!(expecting("old").len(), 1);
+}
+
 #[test]
 fn everywhere_includes_a_removed_node_that_runs() {
     let yaml = "

@@ -54,7 +54,7 @@ use crate::oracle::VIOLATIONS_MAX;
 use crate::oracle::groups::Groups;
 use crate::referee::SharedReferee;
 use crate::referee::collections::NodeHistories;
-use crate::scenario::{CheckedNodes, OnCrash, Scenario};
+use crate::scenario::{CheckedNodes, OnCrash, Scenario, Step};
 use crate::trace::{Trace, TraceDetail, TraceEvent};
 use monitors::{
     Clients, CollectionMonitor, DetailMonitor, LevelMonitor, MembershipMonitor, PartitionMonitors, Traffic,
@@ -143,6 +143,9 @@ impl Harness {
         trace.record_detail(Duration::ZERO, None, &TraceDetail::DriftMax(settings[0].clock_drift_max));
         let oracle = Groups::new(&scenario.placements().collect::<Vec<_>>(), &policies, bounds);
         let witness = witness::RunWitness::of(scenario, &settings[0]);
+        let restarts = scenario.timeline.iter().filter(|it| matches!(it.step, Step::Restart(_)));
+        let sizes =
+            Sizes::new(scenario.end()).with_restarts(restarts.count(), names.len(), &settings[0].bounds);
         let nodes = names.iter().zip(settings);
         let has_collections = !collections::reads_of(scenario).is_empty();
         let referee = SharedReferee::new(policies.clone());
@@ -172,7 +175,7 @@ impl Harness {
             membership: MembershipMonitor::default(),
             collections: CollectionMonitor::default(),
             levels: LevelMonitor::default(),
-            sizes: Sizes::new(scenario.end()),
+            sizes,
             partitions: PartitionMonitors::default(),
             oracle,
             referee,

@@ -173,7 +173,13 @@ impl<S: Storage> Node<S> {
             let peers = cx.membership.reachable();
             lag.owed.retain(|peer, owed| match owed {
                 _ if !peers.contains(peer) => false,
-                Owed::Dots(owed) => !cx.replica.seen().includes(owed) && !cx.out.links.is_known_as_far(peer),
+                Owed::Dots(owed) => {
+                    // A peer can lose a version (regression `peer_loses_what_a_new_replica_waits_for`).
+                    if let Some(theirs) = self.handshakes.all_seen_by(peer).filter(|it| !it.includes(owed)) {
+                        *owed = owed.intersection(theirs);
+                    }
+                    !cx.replica.seen().includes(owed) && !cx.out.links.is_known_as_far(peer)
+                }
                 Owed::Unknown { .. } => true,
             });
             let is_near = |peer| !cx.out.links.is_known_as_far(peer);

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{DotSet, Key, NodeId};
+use crate::model::{Dot, DotSet, Key, NodeId};
 use crate::node::{Level, Node};
 use crate::protocol::gate;
 use crate::protocol::replication::read_repair::{Reads, RowAnswer, RowPurpose};
@@ -27,6 +27,8 @@ struct KeySearch {
     witnessed: DotSet,
     /// Whether an answer has come since the last attempt to trim `seen`.
     has_news: bool,
+    /// The last write of this process before the search.
+    last_write: Option<Dot>,
 }
 
 impl KeySearch {
@@ -98,6 +100,19 @@ impl<S: Storage> Node<S> {
         }
     }
 
+    /// Whether the row of a damaged key may be older than the lost one: no peer that has answered had seen that, and the key has not
+    /// been written here since (regression `corrupt_record_and_a_stale_peer`).
+    pub(super) fn may_be_outdated(&self, key: &Key) -> Result<bool, StorageError> {
+        let replica = &self.cx.replica;
+        let Some(lost) = replica.damaged().get(key) else { return Ok(false) };
+        let Some(search) = self.sync.searches.0.get(key) else { return Ok(true) };
+        if lost.iter().all(|dot| search.witnessed.contains(*dot) || replica.seen().contains(*dot)) {
+            return Ok(false);
+        }
+        let is_new = |dot: Dot| Some(dot.origin) == replica.origin() && Some(dot) > search.last_write;
+        Ok(!self.recent_record(key)?.versions().iter().any(|version| is_new(version.dot)))
+    }
+
     /// Begins and ends the searches.
     pub(in crate::node) fn search_lost(&mut self) -> Result<(), StorageError> {
         let (cx, mut before) = (&mut self.cx, std::mem::take(&mut self.sync.searches.0));
@@ -116,7 +131,9 @@ impl<S: Storage> Node<S> {
                     !lost.is_empty() && answered.iter().all(|peer| self.handshakes.apart(peer, &lost).0 > 0);
                 cx.replica.end_damage(&mut cx.store, &key, is_lost)?;
                 if is_lost {
+                    // Cursors and peers would wait for the lost dots.
                     cx.replica.recall_cursors(&mut cx.rng);
+                    self.handshakes.renew(cx);
                     let text = format!(
                         "no member has all versions of the corrupt record of {key}; restore it from a backup, or write it again"
                     );
@@ -127,7 +144,12 @@ impl<S: Storage> Node<S> {
             let search = before.remove(&key).unwrap_or_else(|| {
                 let poll =
                     self.sync.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
-                KeySearch { poll, witnessed: DotSet::default(), has_news: false }
+                KeySearch {
+                    poll,
+                    witnessed: DotSet::default(),
+                    has_news: false,
+                    last_write: cx.replica.last_write(),
+                }
             });
             self.sync.searches.0.insert(key, search);
         }

@@ -200,6 +200,7 @@ impl<S: Storage> Node<S> {
             // Versions that this node has never seen are concurrent, and a site that is cut off must stay writable.
             (Doubt::NotCopied, _) if is_vouched || has_versions || usage == RowUse::Replaces => None,
             (Doubt::NotCopied, _) => Some(Refusal::Mode(Mode::Syncing)),
+            (Doubt::Corrupt, RowUse::Reads) if self.may_be_outdated(key)? => Some(Refusal::Corrupt),
             (Doubt::Corrupt, _) if is_vouched && has_versions => None,
             // Any later write beats a plain value.
             (Doubt::Corrupt, RowUse::Replaces)

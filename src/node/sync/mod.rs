@@ -180,7 +180,7 @@ impl<S: Storage> Node<S> {
     /// the difference.
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
         let mut moves = Batch::default();
-        let mut deletes = Vec::new();
+        let mut garbage = Vec::new();
         let drops_histories = self.cluster_level().has(Feature::CollectedHistories);
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,
@@ -189,12 +189,12 @@ impl<S: Storage> Node<S> {
             &mut moves,
             |key, versions| {
                 if drops_histories {
-                    deletes.extend(histories::final_deletes(versions).map(|dot| (key.clone(), dot)));
+                    garbage.extend(histories::left_behind(versions).map(|dot| (key.clone(), dot)));
                 }
             },
         )?;
-        for (key, dot) in deletes {
-            histories::index_delete(&self.cx.store, &mut moves, &key, dot)?;
+        for (key, dot) in garbage {
+            histories::index_again(&self.cx.store, &mut moves, &key, dot)?;
         }
         if !moves.is_empty() && self.space.is_enough() && self.space.room() == DiskRoom::Ample {
             self.cx.store.apply(moves)?;

@@ -485,8 +485,11 @@ impl Round {
                 by_history.entry(key).or_default().push(dot);
                 continue;
             }
-            let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
             let head = rows::head(&cx.store, &key)?;
+            if let Some(stamp) = far_expiring(cx, handshakes.level(), head.versions()) {
+                evidence::write_after(cx, &key, stamp)?;
+            }
+            let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
             if matches!(head.versions(), [only] if is_live(only)) {
                 continue;
             }
@@ -583,6 +586,16 @@ fn join_counter(
     }
     let joined = me.joined;
     cx.replica.join_counter(cx.now, &mut cx.store, &mut cx.rng, key, joined)
+}
+
+/// The timestamp of a value with a deadline, if it is far ahead of the clocks. A peer may remove the value before this node does. A
+/// new member that resyncs here and copies there would miss it, and lose its next write of the key (regression
+/// `new_member_resyncs_at_one_node_and_copies_another`).
+fn far_expiring(cx: &Context<impl Storage>, level: ClusterLevel, versions: &[Version]) -> Option<Stamp> {
+    let [only] = versions else { return None };
+    let is_far = only.expires_at.is_some() && cx.replica.clock().is_far(only.stamp, cx.now);
+    // Without evidence, a higher watermark would orphan the writes of stale members.
+    (is_far && cx.membership.count() > 1 && evidence::is_kept(level)).then_some(only.stamp)
 }
 
 /// The timestamp of a record that is only a tombstone. One far ahead of the clocks counts only in a cluster: peers remove it

@@ -51,6 +51,20 @@ fn record(
             stamp,
         )?;
     }
+    raise_watermark(store, key, stamp)
+}
+
+/// Makes all further writes of a key later than `stamp`, here and at each node that resyncs from this one.
+pub(super) fn write_after(
+    cx: &mut Context<impl Storage>,
+    key: &Key,
+    stamp: Stamp,
+) -> Result<(), StorageError> {
+    cx.replica.note_watermark(stamp);
+    raise_watermark(&mut cx.store, key, stamp)
+}
+
+fn raise_watermark(store: &mut impl Storage, key: &Key, stamp: Stamp) -> Result<(), StorageError> {
     let chunk = rows::chunk(key);
     if rows::gc_watermark(store, chunk)? >= stamp {
         return Ok(());

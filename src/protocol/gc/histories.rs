@@ -128,13 +128,18 @@ fn remove(
 }
 
 /// The deletes of a deleted history, and none of any other row.
-pub(crate) fn final_deletes(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
+fn final_deletes(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
     let is_deleted = history::is_deleted(versions);
     versions.iter().filter(move |version| is_deleted && version.deletes_history()).map(|version| version.dot)
 }
 
-/// Puts such a delete into the index of the collector. At lower cluster levels, it has left that index.
-pub(crate) fn index_delete(
+/// The versions that an earlier release or a lower cluster level has taken out of the collector's index, although they can go.
+pub(crate) fn left_behind(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
+    final_deletes(versions).chain(history::stray_notes(versions))
+}
+
+/// Puts such a version into that index again.
+pub(crate) fn index_again(
     store: &impl Read,
     batch: &mut Batch,
     key: &Key,
@@ -153,7 +158,7 @@ pub(crate) fn index_removed(store: &mut impl Storage, removed: &DotSet) -> Resul
     for (origin, first, last) in removed.iter() {
         for (_, key) in rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, left)? {
             for dot in final_deletes(rows::record(store, &key)?.versions()) {
-                index_delete(store, &mut batch, &key, dot)?;
+                index_again(store, &mut batch, &key, dot)?;
             }
             left -= 1;
         }

@@ -36,8 +36,9 @@ pub(super) struct PathEstimate {
     late_answers: u32,
     /// The last time at which the path had a backlog.
     full_at: Instant,
-    /// The shortest round trip ever. Slow disks do not lengthen it.
-    pub best: Duration,
+    /// The shortest round trip ever, and the least time that the two nodes may have used of one.
+    shortest: Duration,
+    least_stall: Duration,
     /// Bytes per second during the last backlog.
     pub rate: Option<u64>,
     /// The start of the current measurement, with the bytes moved until then.
@@ -54,7 +55,8 @@ impl Default for PathEstimate {
             is_thin: false,
             late_answers: 0,
             full_at: Instant::default(),
-            best: Duration::MAX,
+            shortest: Duration::MAX,
+            least_stall: Duration::MAX,
             rate: None,
             meter: None,
         }
@@ -64,6 +66,12 @@ impl Default for PathEstimate {
 impl PathEstimate {
     pub fn round_trip(&self) -> Option<Duration> {
         self.least
+    }
+
+    /// The shortest round trip ever, without the time of slow disks. A stall is only an upper bound, so a long one must not shorten the
+    /// path for good (regression `far_link_after_a_slow_sync`).
+    pub fn best(&self) -> Duration {
+        self.least.map_or(Duration::MAX, |_| self.shortest.saturating_sub(self.least_stall))
     }
 
     pub fn segment(&self) -> u64 {
@@ -81,7 +89,8 @@ impl PathEstimate {
             least += own.saturating_sub(least) / 16;
         }
         let is_late = own > least + QUEUE_MAX.max(least * 5 / 4);
-        (self.least, self.best) = (Some(least), self.best.min(own));
+        self.least = Some(least);
+        (self.shortest, self.least_stall) = (self.shortest.min(took), self.least_stall.min(stall));
         self.late_answers =
             if is_late && in_flight > SEGMENT_MIN { self.late_answers.saturating_add(1) } else { 0 };
         if is_late {

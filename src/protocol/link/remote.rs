@@ -112,15 +112,16 @@ impl Remote {
         self.path == Some(Path::Direct)
     }
 
+    fn is_long_or_thin(&self) -> bool {
+        let pace = &self.talk.pipe.pace;
+        let is_long = pace.best() > NEAR_MAX || pace.round_trip().is_some_and(|time| time > NEAR_MAX * 4);
+        is_long || pace.is_thin || self.is_thin
+    }
+
     /// `is_metered` says whether this node is.
     pub fn is_far(&self, is_metered: bool) -> bool {
-        let pace = &self.talk.pipe.pace;
         match self.path {
-            Some(Path::Direct) => {
-                let is_long =
-                    pace.best > NEAR_MAX || pace.round_trip().is_some_and(|time| time > NEAR_MAX * 4);
-                is_long || pace.is_thin || self.is_thin || is_metered || self.is_metered
-            }
+            Some(Path::Direct) => self.is_long_or_thin() || is_metered || self.is_metered,
             Some(Path::Via(..)) => true,
             None => self.was_far.unwrap_or(self.talk.pipe.theirs.is_some()) && !self.is_bare,
         }
@@ -219,6 +220,7 @@ impl Remote {
             was_neighbour: self.is_neighbour() || self.was_far.is_some(),
             is_far,
             is_metered: is_metered || self.is_metered,
+            may_share_line: self.is_metered && !self.is_long_or_thin(),
             is_crowded: is_late || pipe.sum(ByteLane::unsent) > 0,
             oldest,
             usual: pipe.pace.usual,

@@ -49,6 +49,8 @@ pub(super) struct PeerLink {
     pub was_neighbour: bool,
     pub is_far: bool,
     pub is_metered: bool,
+    /// Whether the peer is metered itself and close by, like another till of the same shop.
+    pub may_share_line: bool,
     pub is_crowded: bool,
     pub oldest: Option<Instant>,
     pub usual: Duration,
@@ -216,8 +218,10 @@ impl LinkView {
         }
     }
 
-    /// Whether this node is metered and has a link. One that is alone spares nothing to find the others.
+    /// Whether this node is metered and has a link that leaves its site. A site that is alone spares nothing to find the others
+    /// (regression `metered_shop_of_two_tills_finds_its_hub`).
     pub(crate) fn is_sparing(&self) -> bool {
-        self.linking == Linking::Metered && self.links.iter().any(|link| link.status.is_some())
+        let leaves_site = |link: &PeerLink| link.status.is_some() && !link.may_share_line;
+        self.linking == Linking::Metered && self.links.iter().any(leaves_site)
     }
 }

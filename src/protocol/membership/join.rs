@@ -147,7 +147,8 @@ impl Membership {
         if self.joining.next.is_none_or(|at| at > now.mono) {
             return;
         }
-        let mut contacted = self.unknown_seeds();
+        // A hub that has left cannot dial its sites when it returns (regression `hub_returns_after_it_has_left`).
+        let mut contacted = self.seeds_without(|member| member.state < MemberState::Left);
         if !self.joining.has_table {
             let known = self.in_states(&[MemberState::Alive, MemberState::Suspect, MemberState::Down]);
             let known = some_of(known, CONTACTED_MAX, rng);
@@ -181,12 +182,17 @@ impl Membership {
 
     /// Seed addresses that belong to no known member.
     pub(super) fn unknown_seeds(&self) -> Vec<Address> {
+        self.seeds_without(|member| member.state != MemberState::Forgotten)
+    }
+
+    /// Seed addresses that belong to no member that `counts`.
+    fn seeds_without(&self, counts: impl Fn(&Member) -> bool) -> Vec<Address> {
         let is_known = |seed: &Address| {
             let named = named_address(seed);
             let has_it = |it: &Member| {
                 named.as_ref().map_or(it.address == *seed, |(id, at)| it.id == *id && it.address == *at)
             };
-            self.others().any(|member| has_it(member) && member.state != MemberState::Forgotten)
+            self.others().any(|member| has_it(member) && counts(member))
         };
         self.joining.seeds.iter().filter(|seed| !is_known(seed)).cloned().collect()
     }

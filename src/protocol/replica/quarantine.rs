@@ -37,6 +37,11 @@ impl Replica {
         for dot in &lost {
             self.uncover(store, *dot)?;
         }
+        let has_lost_own = lost.iter().any(|dot| Some(dot.origin) == self.author.origin);
+        if has_lost_own && self.policy(key).is_history() {
+            // The next edit of an origin must descend from its last one (regression `edit_after_the_loss_of_an_own_one`).
+            self.author.origin = None;
+        }
         if !lost.is_empty() {
             self.damage.damaged.insert(key.clone(), lost);
             self.damage.is_trimmed = false;

@@ -390,6 +390,7 @@ impl Pulls {
     /// Requests the steps that are due, and ends complete streams.
     fn go_on(&mut self, cx: &mut Context<impl Storage>) {
         let (since, mut has_ended) = (self.filling.map_or(0, |filling| filling.since), false);
+        let mut has_bare_dots = false;
         for (peer, pull) in &mut self.by_peer {
             let is_due = pull.ack_at.is_some_and(|at| at <= cx.now.mono);
             if pull.state != StreamState::Acknowledging || !is_due {
@@ -406,6 +407,7 @@ impl Pulls {
                 self.answered.extend(question.map(|question| (peer.clone(), question)));
                 pull.become_state(StreamState::Waiting);
                 (pull.failures, has_ended) = (0, true);
+                has_bare_dots |= std::mem::take(&mut pull.has_bare_dots);
                 if pull.moved > 0 {
                     let text = format!("took {} entries from {peer}", pull.moved);
                     cx.out.event(Level::Info, "caught-up", text);
@@ -415,8 +417,9 @@ impl Pulls {
                 pull.ask(cx, peer, self.credit, since, self.is_skimming);
             }
         }
-        // Entries also come with streams that fail, and with steps that a pipe has kept.
-        if self.announced < self.moved && (has_ended || !self.is_running()) {
+        // Entries also come with streams that fail, and with steps that a pipe has kept. Dots without entries are news, too
+        // (regression `dots_without_versions_behind_a_metered_relay`).
+        if has_bare_dots || self.announced < self.moved && (has_ended || !self.is_running()) {
             self.announced = self.moved;
             cx.membership.hurry_pings(&cx.out);
         }
@@ -428,6 +431,7 @@ impl Pulls {
         self.lacks_since =
             self.lacks_since.or(Some(cx.now.mono)).filter(|_| cx.replica.state().may_lack_keys());
         let sources = self.sources(cx, handshakes);
+        self.follow_hubs(cx, &sources);
         self.wait_for_links(cx, handshakes);
         let silent = |pull: &PullStream| pull.is_running() && pull.silent_at <= cx.now.mono;
         let failed: Vec<NodeId> =

@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::outlook::RowLife;
 use super::{Record, apart, chunks_in, damaged, decode_stored, quarantine};
-use crate::model::{Key, Version};
+use crate::model::{Causality, Key, Version};
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
 /// Pages grow up to this many rows while they stay below this size.
@@ -83,7 +83,18 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             }
             _ => one.is_ok().cmp(&other.is_ok()),
         });
-        rows.map(|row| row.reduce(|saved, _| saved))
+        rows.map(move |row| {
+            row.reduce(|saved, corrupt| {
+                let (key, record) = saved?;
+                // A stale peer may have sent this value while the lost one is still searched.
+                let is_plain = matches!(record.versions(), [only] if only.causality == Causality::None);
+                if is_plain && quarantine::searched_dots(store, &key)?.is_some() {
+                    corrupt
+                } else {
+                    Ok((key, record))
+                }
+            })
+        })
     }
 
     /// The times of all rows. `None` if one is corrupt.

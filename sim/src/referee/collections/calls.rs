@@ -50,7 +50,8 @@ struct WatchedCall {
     moments: Vec<CallMoment>,
     /// The times of nodes without the keys. Such a node fetches strings, and counts deadlines by its own clock.
     times_elsewhere: BTreeSet<u64>,
-    /// Whether a pop was waiting for one of its keys when it began.
+    node: usize,
+    /// Whether a pop was waiting for one of its keys at its node when it began.
     stands_behind_another: bool,
 }
 
@@ -96,7 +97,7 @@ impl DiskView {
 
 impl Referee {
     /// A client sends commands.
-    pub fn call_began(&mut self, id: u64, commands: &[Vec<String>]) {
+    pub fn call_began(&mut self, id: u64, node: usize, commands: &[Vec<String>]) {
         // Of a worker's commands, only the pop counts.
         let commands = without_scripts(&commands[..commands.len() - usize::from(uses_item(commands))]);
         let names = commands.iter().flat_map(|words| keys_of(words));
@@ -105,13 +106,16 @@ impl Referee {
         let keys = keys.map(|named| named.filter(|(_, key)| !self.policies.of(key).keeps_concurrent()));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
             let is_before = |open: &WatchedCall| {
-                open.waits_for_item() && open.keys.keys().any(|name| keys.contains_key(name))
+                open.node == node
+                    && open.waits_for_item()
+                    && open.keys.keys().any(|name| keys.contains_key(name))
             };
             let stands_behind_another = self.calls.open.values().any(is_before);
             let (moments, times_elsewhere) = Default::default();
-            self.calls
-                .open
-                .insert(id, WatchedCall { commands, keys, moments, times_elsewhere, stands_behind_another });
+            self.calls.open.insert(
+                id,
+                WatchedCall { commands, keys, moments, times_elsewhere, node, stands_behind_another },
+            );
         }
     }
 

@@ -97,7 +97,7 @@ impl Harness {
         let StartRules { present, next } = node.start_rules.clone().unwrap_or_else(at_once);
         node.placement = PlacementSettings { placement: present.placement, ..node.next_placement.clone() };
         (node.settings.policies, node.settings.next_rules) = (present.policies, next.map(Box::new));
-        (node.start_rules, node.is_leaving) = (None, false);
+        (node.start_rules, node.is_leaving, node.leaves_at_once) = (None, false, false);
         self.oracle.started(&node.name, &node.placement.placement, has_past);
         self.partitions.restarted(number, &node.name);
     }
@@ -137,6 +137,7 @@ impl Harness {
     pub(super) fn request_departure(&mut self, at: Duration, node: usize) {
         let has_rules = self.placement_of(node).is_some();
         self.nodes[node].is_leaving = has_rules;
+        self.nodes[node].leaves_at_once = !has_rules;
         self.send_request(at, node, ClientRequest::operator("leave", Request::Leave { force: !has_rules }));
     }
 
@@ -281,13 +282,18 @@ impl Harness {
 
     /// Reads a key of each partition at each node. `crashed` has just lost its power, so the others still take it for alive.
     pub(super) fn read_all_partitions(&mut self, at: Duration, crashed: Option<usize>) {
-        let crashed_id = crashed.map(|node| &self.nodes[node].settings.id);
-        let is_served = |owners: &[NodeId]| owners.iter().any(|owner| Some(owner) != crashed_id);
-        let served = self.owners().into_iter().filter(|(_, owners)| is_served(owners));
-        let keys: Vec<Vec<u8>> = served.filter_map(|(id, _)| key_in(self.rules(), id)).collect();
+        let owners = self.owners().into_iter();
+        let keys =
+            Vec::from_iter(owners.filter_map(|(id, owners)| Some((key_in(self.rules(), id)?, owners))));
         for node in self.judged_nodes().into_iter().filter(|node| Some(*node) != crashed) {
-            for key in &keys {
-                self.send_key_request(at, node, key, ExpectedReply::Served, |key| Request::Get { key });
+            for (key, owners) in &keys {
+                // A metered owner whose relay has crashed dials only after its next probe.
+                let can_answer = |owner: usize| {
+                    crashed.is_none_or(|crashed| owner != crashed && !self.awaits_call(node, owner))
+                };
+                if owners.iter().any(|owner| can_answer(self.number(owner.as_str()))) {
+                    self.send_key_request(at, node, key, ExpectedReply::Served, |key| Request::Get { key });
+                }
             }
         }
     }

@@ -38,6 +38,8 @@ pub struct SimNode {
     pub(super) start_rules: Option<StartRules>,
     /// Whether the node hands off its partitions in order to leave.
     pub is_leaving: bool,
+    /// Whether it was asked to leave, and has no partitions to hand off.
+    pub leaves_at_once: bool,
     /// Set if the node belongs to a restored copy of the cluster.
     pub copy: Option<RestoredCopy>,
     pub(super) certificates: SimCertificates,
@@ -111,6 +113,7 @@ impl SimNode {
             rules_at_start: ClusterRules::default(),
             start_rules: None,
             is_leaving: false,
+            leaves_at_once: false,
             copy: None,
             certificates: SimCertificates::default(),
             name: name.to_owned(),

@@ -67,10 +67,23 @@ impl Harness {
         self.trace.record(at, Some(node), &TraceEvent::Start { start });
         let rng = random::bytes(self.seed, &format!("node/{name}/start/{start}"));
         let mut settings = settings.clone();
+        if self.is_last_and_knows_nobody(node) {
+            // Its partitions would wait for a seed node for good, so the operator takes these out of its file.
+            settings.seeds.clear();
+        }
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
         NodeStart { settings, rng, past: past.or(restored) }
+    }
+
+    /// Whether all other nodes of a cluster with placement rules have left, and the disk of this one does not tell so.
+    fn is_last_and_knows_nobody(&self, node: usize) -> bool {
+        let mut others = (0..self.nodes.len()).filter(|other| *other != node);
+        let is_gone =
+            |other: usize| self.nodes[other].power == NodePower::Left || self.nodes[other].leaves_at_once;
+        self.oracle.has_rules()
+            && others.all(|other| is_gone(other) && !self.levels.known.contains(&(node, other)))
     }
 
     /// Duration of the turn of a node that begins now.

@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use super::chains::Chains;
 use super::transaction::Transaction;
-use crate::model::{Dot, DotSet, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
+use crate::model::{Dot, EditKind, Parent, SideNote, TransactionId, VersionVector, WallTime};
 
 /// The reason why a transaction is not shown.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -125,13 +125,11 @@ impl Dag {
             .then(|| heads.iter().map(|head| head.dot).collect())
     }
 
-    /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones. All members have seen the
-    /// dots in `stable`.
+    /// The dots of the side notes about the ancestors of a checkpoint, also about truncated ones.
     pub(super) fn notes_before(
         &self,
         checkpoint: usize,
         past: &BTreeSet<usize>,
-        stable: &DotSet,
     ) -> impl Iterator<Item = Dot> {
         // An ancestor can cover more than the checkpoint: a delete that the writers of both had garbage-collected.
         let vectors = move || {
@@ -141,13 +139,15 @@ impl Dag {
             Some(at) => past.contains(&at),
             None => vectors().rev().any(|vector| vector.covers(had)),
         };
-        // A branch of a retired origin counts as seen, but may never have reached this node or the writer of the checkpoint.
-        let never_arrives = move |had: Dot| self.place(had).is_none() && stable.contains(had);
-        let is_over = move |note: &SideNote| {
-            let has_past_rival = note.is_abstention() || is_past(note.lacked);
-            is_past(note.subject()) || never_arrives(note.subject()) && has_past_rival
-        };
-        self.notes.iter().chain(&self.joins).filter(move |(_, note)| is_over(note)).map(|(dot, _)| *dot)
+        let notes = self.notes.iter().chain(&self.joins);
+        notes.filter(move |(_, note)| is_past(note.subject())).map(|(dot, _)| *dot)
+    }
+
+    /// The dots of the side notes that name no transaction of the row, once those in `gone` have left it.
+    pub(super) fn notes_without_branch(&self, gone: &BTreeSet<Dot>) -> impl Iterator<Item = Dot> {
+        let stays = move |branch: Dot| self.place(branch).is_some() && !gone.contains(&branch);
+        let notes = self.notes.iter().chain(&self.joins);
+        notes.filter(move |(_, note)| !stays(note.had) && !stays(note.lacked)).map(|(dot, _)| *dot)
     }
 
     /// The nearest shown ancestors of a transaction.

@@ -251,10 +251,7 @@ pub fn past(versions: &[Version]) -> BTreeSet<Dot> {
     }
     let Some(checkpoint) = dag.checkpoints().next() else { return BTreeSet::new() };
     let past = dag.past(checkpoint);
-    past.iter()
-        .map(|at| dag.transaction(*at).dot)
-        .chain(dag.notes_before(checkpoint, &past, &DotSet::default()))
-        .collect()
+    past.iter().map(|at| dag.transaction(*at).dot).chain(dag.notes_before(checkpoint, &past)).collect()
 }
 
 /// Whether a transaction is shown without any other.
@@ -267,11 +264,24 @@ pub(crate) fn stands_alone(version: &Version) -> bool {
 pub fn truncatable(dag: &Dag, stable: &DotSet) -> BTreeSet<Dot> {
     let is_stable = |at: &usize| stable.contains(dag.transaction(*at).dot);
     let pasts = dag.checkpoints().filter(is_stable).map(|at| (at, dag.past(at)));
-    let Some((checkpoint, past)) = pasts.into_iter().find(|(_, past)| past.iter().all(is_stable)) else {
-        return BTreeSet::new();
-    };
-    let notes = dag.notes_before(checkpoint, &past, stable).filter(|dot| stable.contains(*dot));
-    past.iter().map(|at| dag.transaction(*at).dot).chain(notes).collect()
+    let mut gone = BTreeSet::new();
+    if let Some((checkpoint, past)) = pasts.into_iter().find(|(_, past)| past.iter().all(is_stable)) {
+        gone.extend(past.iter().map(|at| dag.transaction(*at).dot));
+        gone.extend(dag.notes_before(checkpoint, &past).filter(|dot| stable.contains(*dot)));
+    }
+    // The writer of a stable note had its branch, so a branch that is missing now will not come. Nodes differ in when they count
+    // such a dot as seen (regression `side_notes_about_a_lost_delete`).
+    let strays = Vec::from_iter(dag.notes_without_branch(&gone).filter(|dot| stable.contains(*dot)));
+    gone.extend(strays);
+    gone
+}
+
+/// The side notes that name no transaction among `versions`.
+pub(crate) fn stray_notes(versions: &[Version]) -> Vec<Dot> {
+    if versions.iter().all(|version| version.side_note().is_none()) {
+        return Vec::new();
+    }
+    dag(versions, &DotSet::default()).notes_without_branch(&BTreeSet::new()).collect()
 }
 
 /// The limit that a patch of `bytes` bytes would exceed, if there is one.

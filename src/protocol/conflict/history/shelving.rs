@@ -24,7 +24,7 @@ pub(crate) fn old_versions(versions: &[Version]) -> BTreeSet<Dot> {
         let past = dag.past(checkpoint);
         if dag.shown().len() - past.len() > RECENT_EDITS_MIN {
             let edits = past.iter().map(|at| dag.transaction(*at).dot);
-            return edits.chain(dag.notes_before(checkpoint, &past, &DotSet::default())).collect();
+            return edits.chain(dag.notes_before(checkpoint, &past)).collect();
         }
     }
     BTreeSet::new()

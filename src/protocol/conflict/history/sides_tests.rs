@@ -161,3 +161,19 @@ fn a_past_value_is_the_one_that_reads_returned_then() {
         assert_eq!(past.bytes, shown(&row, strategy).value, "{strategy:?}");
     }
 }
+
+#[test]
+fn a_stable_note_goes_once_neither_of_its_branches_is_left() {
+    let [base, old, young] = fork();
+    let said = note("a", 1, &old, &young);
+    let truncated = |row: &[&Version], stable: &[&Version]| {
+        let row = merge(&[], &Vec::from_iter(row.iter().copied().cloned()));
+        let stable = DotSet::from_iter(stable.iter().map(|version| version.dot));
+        Vec::from_iter(truncatable(&dag(&row, &DotSet::default()), &stable))
+    };
+
+    assert_eq!(truncated(&[&base, &said], &[&base, &said]), [said.dot]);
+    assert_eq!(truncated(&[&base, &said], &[&base]), []);
+    assert_eq!(truncated(&[&base, &old, &said], &[&base, &said]), []);
+    assert_eq!(truncated(&[&base, &young, &said], &[&base, &said]), []);
+}

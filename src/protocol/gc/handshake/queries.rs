@@ -18,6 +18,12 @@ impl Handshakes {
         Some(&self.by_peer.get(peer)?.theirs.as_ref()?.covered)
     }
 
+    /// Like [`Handshakes::seen_by`], but only if the peer has told all its dots.
+    pub(crate) fn all_seen_by(&self, peer: &NodeId) -> Option<&DotSet> {
+        let theirs = self.by_peer.get(peer)?.theirs.as_ref()?;
+        theirs.is_covered_whole.then_some(&theirs.covered)
+    }
+
     /// Whether a handshake of a peer has arrived at this time or later.
     pub(crate) fn has_told_since(&self, peer: &NodeId, since: Instant) -> bool {
         self.by_peer.get(peer).and_then(|it| it.theirs.as_ref()).is_some_and(|theirs| theirs.arrived >= since)
@@ -63,11 +69,11 @@ impl Handshakes {
         Some((all, any))
     }
 
-    /// The time that the clocks of these peers have reached, as far as they have told. Without peers, this node's clock counts, less its leaps.
+    /// The time that the clocks of these peers have reached, as far as they have told.
     pub(crate) fn confirmed_time(&self, cx: &Context<impl Storage>, peers: &[NodeId]) -> WallTime {
         let told = peers.iter().filter_map(|peer| Some(self.progress_of(peer)?.clock));
         match peers {
-            [] => cx.replica.clock().steady_time(cx.now),
+            [] => cx.replica.clock().time_alone(cx.now),
             _ => WallTime(told.min().unwrap_or(0)),
         }
     }

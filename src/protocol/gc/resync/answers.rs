@@ -119,6 +119,10 @@ pub fn judge(
     let was_removed =
         !has_dot && is_in_cut && policy.is_history() && evidence::is_deleted(store, &held.key, held.stamp)?;
     let is_seen = has_dot || is_moved || was_removed;
+    // A corrupt record brings retired origins back into `seen` until its repair. The member would then collect a tombstone that
+    // this node only seems to have (regression `delete_under_an_origin_that_a_corrupt_peer_has_retired`).
+    let is_retired =
+        is_retired || held.tombstone && held.dot.origin.generation() < known.collected.retired().below;
     let record_says = compare(store, known.collected, policy, held, is_seen, &record)?;
     StaleVersion { record_says, is_seen, is_retired }.verdict(
         || Ok(!rows::dots(store, held.dot, held.dot, 1)?.is_empty()),
@@ -209,7 +213,20 @@ fn is_doubtful(
         && known.collected.contains(held.dot)
         && evidence::may_be_deleted(store, gaps, &held.key, held.stamp)?
         && (!is_retired || rows::has_seen(store, known.seen, held.dot)?)
-        && has_successor(policy, rows::record(store, &held.key)?.versions(), held))
+        && is_replaced(store, policy, held)?)
+}
+
+/// Whether a value has a successor here, or had one in a corrupt record (regression `delete_without_evidence_and_a_corrupt_successor`).
+fn is_replaced(store: &impl Read, policy: Policy, held: &HeldVersion) -> Result<bool, StorageError> {
+    let record = rows::record(store, &held.key)?;
+    if !matches!(record, Record::Corrupt) {
+        return Ok(has_successor(policy, record.versions(), held));
+    }
+    // The log names the versions of a corrupt record until its quarantine does.
+    Ok(!held.tombstone
+        && (!policy.keeps_concurrent() || policy.has_causality_tokens())
+        && !rows::quarantined_dots(store, &held.key)?.contains(&held.dot)
+        && rows::dots(store, held.dot, held.dot, 1)?.is_empty())
 }
 
 /// Whether `versions` are one later write or delete of the whole value.

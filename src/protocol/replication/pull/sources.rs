@@ -25,6 +25,19 @@ impl Pulls {
         }
     }
 
+    /// Reads the log of a peer when no hub stands for it any more. Its last pushes may have ended at that hub, and its next
+    /// digest can take minutes (regression `write_for_a_dead_gateway_of_a_metered_shop`).
+    pub(super) fn follow_hubs(&mut self, cx: &Context<impl Storage>, sources: &[NodeId]) {
+        for (peer, pull) in &mut self.by_peer {
+            if sources.binary_search(peer).is_err() {
+                pull.was_behind_hub = pull.was_behind_hub || hub_of(cx, peer).is_some();
+            } else if pull.was_behind_hub {
+                pull.was_behind_hub = false;
+                (pull.digest, pull.hole, pull.look_at) = (None, None, Some(cx.now.mono));
+            }
+        }
+    }
+
     pub(super) fn start_due(&mut self, cx: &mut Context<impl Storage>, sources: &[NodeId]) {
         let since = self.filling.map_or(0, |filling| filling.since);
         let own = cx.replica.seen_digest();

@@ -78,6 +78,10 @@ pub struct PullStream {
     pub was_level: bool,
     /// Whether no stream has ended since the handshake opened.
     pub is_first: bool,
+    /// Whether the end of the stream has brought dots whose versions are gone.
+    pub has_bare_dots: bool,
+    /// Whether a hub has stood for the peer since it was last a source.
+    pub was_behind_hub: bool,
     /// Whether entries of the current step may be left out.
     pub skims: bool,
     /// The position up to which the log was skimmed.
@@ -122,6 +126,8 @@ impl PullStream {
             read: None,
             was_level: false,
             is_first: false,
+            has_bare_dots: false,
+            was_behind_hub: false,
             skims: false,
             skimmed: None,
         }
@@ -232,6 +238,7 @@ impl PullStream {
                 replica.set_position(peer, Some(position));
                 self.closes = seen.is_some();
                 if let Some(seen) = seen {
+                    self.has_bare_dots |= !replica.seen().includes(&seen);
                     replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
                     // A peer of an earlier level does not say that it is empty.
