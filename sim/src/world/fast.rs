@@ -393,7 +393,6 @@ impl FastWorld {
 
     /// Carries out the corruptions that were ordered for a node.
     fn corrupt_records(&mut self, harness: &mut Harness, node: usize) {
-        // Equal draws would flip one bit back.
         let mut rng = MomentRng::new(random::key(harness.seed(), "rot"), self.at, node as u64);
         for key in std::mem::take(&mut self.machines[node].corruptions) {
             let Some(key) = self.machines[node].flip_bit(key, &mut rng) else { continue };

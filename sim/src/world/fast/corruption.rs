@@ -1,5 +1,6 @@
 //! Flips bits in the records on a disk in memory, and takes rows from it.
 
+use std::collections::BTreeSet;
 use std::ops::Bound;
 
 use reknit::model::PartitionId;
@@ -13,7 +14,14 @@ use crate::random::MomentRng;
 const READABLE: &str = "a disk in memory does not fail";
 
 /// Flips a bit in the stored data of `key`, or of a random key. Returns the key, or `None` if there was nothing to corrupt.
-pub(super) fn flip_bit(tables: &mut Tables, key: Option<Vec<u8>>, rng: &mut MomentRng) -> Option<Vec<u8>> {
+///
+/// The checks take the record for corrupt from then on, so a flip never restores bytes that `before_flips` has collected.
+pub(super) fn flip_bit(
+    tables: &mut Tables,
+    key: Option<Vec<u8>>,
+    before_flips: &mut BTreeSet<Vec<u8>>,
+    rng: &mut MomentRng,
+) -> Option<Vec<u8>> {
     let (rules, dropped) =
         (split::stored_rules(tables).expect(READABLE), partition::dropped(tables).expect(READABLE));
     let replicas =
@@ -35,7 +43,12 @@ pub(super) fn flip_bit(tables: &mut Tables, key: Option<Vec<u8>>, rng: &mut Mome
     };
     let value = tables.rows_mut(table).get_mut(&place).filter(|value| !value.is_empty())?;
     let at = rng.below(value.len() as u64) as usize;
+    before_flips.insert(value.clone());
     value[at] ^= 1 << rng.below(8);
+    while before_flips.contains(value.as_slice()) {
+        let other = rng.below(value.len() as u64) as usize;
+        value[other] ^= 1 << rng.below(8);
+    }
     Some(key)
 }
 

@@ -48,6 +48,8 @@ pub(super) struct FastMachine {
     /// Corruptions that the harness has ordered: each with its key, or `None` for a random key. They wait for the end
     /// of the current turn, whose outputs are based on the intact records.
     pub corruptions: Vec<Option<Vec<u8>>>,
+    /// The bytes of each row in which a bit was flipped, as they were before.
+    before_flips: BTreeSet<Vec<u8>>,
     pub message_number: u64,
     /// Whether the node has written since its records were last shown to trace observers.
     pub has_new_records: bool,
@@ -194,7 +196,7 @@ impl FastMachine {
             Some(node) => node.store_mut().tables_mut(),
             None => &mut self.disk,
         };
-        corruption::flip_bit(tables, key, rng)
+        corruption::flip_bit(tables, key, &mut self.before_flips, rng)
     }
 }
 
