@@ -6,7 +6,7 @@ use std::process::{Command, Output, Stdio};
 use serde_json::Value as Json;
 use tempfile::TempDir;
 
-use crate::server::{Server, command, free_port};
+use crate::server::{Server, command, eventually, free_port};
 
 pub struct Client {
     pub folder: TempDir,
@@ -333,6 +333,24 @@ fn members_and_status_are_shown() {
     assert!(status.starts_with("healthy: a single node\n") && status.contains("keys     0\n"), "{status}");
     let status = client.ok(&["status", "--verbose"]);
     assert!(status.lines().any(|line| line.contains("member_count")), "{status}");
+}
+
+#[test]
+fn events_are_shown_as_the_node_lists_them() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let client = Client::of(&[node.http.port]);
+    let first = || node.http.get("/events").json()["events"][0].clone();
+    eventually("the node logs an event", || first().is_object());
+    let [level, name, text] =
+        ["level", "event", "text"].map(|field| first()[field].as_str().unwrap().to_owned());
+
+    let table = client.ok(&["events"]);
+
+    let header = Vec::from_iter(table.lines().next().unwrap().split_whitespace());
+    assert_eq!(header, ["TIME", "LEVEL", "EVENT", "TEXT"]);
+    let is_that_event = |line: &str| line.contains(&level) && line.contains(&name) && line.ends_with(&text);
+    assert!(table.lines().any(is_that_event), "{table}");
 }
 
 #[test]
