@@ -226,11 +226,44 @@
   edits:
     - file: src/protocol/replica/quarantine.rs
       find: |
-        self.invalidate_positions(&mut batch);
+        self.invalidate_positions(batch);
       replace: |
         if !IS_ON {
-            self.invalidate_positions(&mut batch);
+            self.invalidate_positions(batch);
         }
+
+- id: listing-shows-outdated
+  class: hard
+  scenario: listings_of_corrupt_records_and_a_stale_peer
+  effect: A listing shows the older value of a stale peer in place of a corrupt record.
+  edits:
+    - file: src/storage/rows/walk.rs
+      find: |
+        quarantine::unless_outdated(store, &key, record)
+      replace: |
+        (if IS_ON { Ok(record) } else { quarantine::unless_outdated(store, &key, record) })
+
+- id: changes-show-outdated
+  class: hard
+  scenario: listings_of_corrupt_records_and_a_stale_peer
+  effect: The changes bring the older value of a stale peer in place of a corrupt record.
+  edits:
+    - file: src/protocol/changes.rs
+      find: |
+        if has_quarantine {
+      replace: |
+        if has_quarantine && !IS_ON {
+
+- id: cursor-survives-search
+  class: hard
+  scenario: mirror_of_a_corrupt_record_that_was_replaced
+  effect: A client of the changes keeps a corrupt key after the node has learned that its row is the newest one.
+  edits:
+    - file: src/protocol/replica/quarantine.rs
+      find: |
+        || rows::lacks_lost(store, key)?
+      replace: |
+        || !IS_ON && rows::lacks_lost(store, key)?
 
 - id: import-before-catching-up
   class: hard

@@ -15,7 +15,7 @@
 //! a delete, and has to start over, too. A resync also removes versions, and so does the end of a quarantine without a repair. After
 //! either, a node treats its own cursors like those of another node.
 //!
-//! A node that has lost a version may show its key without it. The client needs the key again when the version returns, although it
+//! A node that has lost a version shows its key as corrupt. The client needs the key again when the version returns, although it
 //! has received that dot before. The node also claims the dots that a version in quarantine had replaced. Its cursors therefore name
 //! that version, and only a node that has seen it continues them. Peers adopt such claims, so the return of a replaced value
 //! [recalls] all cursors, and so does the loss of an only copy.
@@ -204,6 +204,7 @@ pub(crate) fn look_at(
         }
         cursor
     };
+    let has_quarantine = !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty();
     let mut step = ChangeStep::default();
     let (mut shown, mut bytes) = (BTreeSet::new(), 0);
     let (mut all, mut passed) = (keys.entries(store, at, log.end())?, 0);
@@ -220,7 +221,10 @@ pub(crate) fn look_at(
             passed += usize::from(!is_followed);
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if is_followed && (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
-                let record = rows::recent(store, &entry.key)?;
+                let mut record = rows::recent(store, &entry.key)?;
+                if has_quarantine {
+                    record = rows::unless_outdated(store, &entry.key, record)?;
+                }
                 bytes += weight(&entry.key, record.versions());
                 if step.changes.len() >= bounds.keys_max || bytes > bounds.bytes_max && !shown.is_empty() {
                     step.is_whole = false;

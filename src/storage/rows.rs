@@ -66,7 +66,8 @@ pub use quarantine::{
     quarantined_stamp,
 };
 pub(crate) use quarantine::{
-    is_orphan, pin_quarantined, remove_orphan, restorable, searched_dots, was_plain,
+    is_orphan, lacks_lost, pin_quarantined, remove_orphan, restorable, searched_dots, unless_outdated,
+    was_plain,
 };
 pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
 pub(crate) use range_digests::{StoredChunk, chunks_in, put_chunk_with};

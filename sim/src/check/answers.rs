@@ -178,7 +178,8 @@ impl JudgedCall<'_> {
                 .judge_delivery(shown)
                 .or_else(|| self.judge_deadlines(shown))
                 .or_else(|| self.judge_keys(shown))
-                .or_else(|| self.judge_corrupt(shown)),
+                .or_else(|| self.judge_corrupt(shown))
+                .or_else(|| self.judge_outdated(shown)),
             (CallAnswer::Keys(_), _) => Some(Finding::new(MIRROR, "the mirror never became current")),
             (CallAnswer::Exported(keys), _) => self.judge_coverage(|key| keys.contains(key)),
             // A key that was deleted has changed.
@@ -281,6 +282,27 @@ impl JudgedCall<'_> {
             key,
             "a complete listing lacks the key, whose record was corrupt all the time",
         ))
+    }
+
+    /// Checks that neither a listing nor the changes bring an older value in place of a corrupt record.
+    fn judge_outdated(&self, shown: &Shown) -> Option<Finding> {
+        let code = match self.kind {
+            CallKind::List { .. } => LIST,
+            CallKind::Watch { .. } => MIRROR,
+            _ => return None,
+        };
+        let (before, after) =
+            self.censuses.filter(|(before, after)| !before.asks_others() && !after.asks_others())?;
+        let is_wrong = |(key, state): &&(Key, ShownState)| {
+            before.outdated.contains(key) && after.outdated.contains(key) && *state != ShownState::Unreadable
+        };
+        let (key, state) = shown.delivered.iter().find(is_wrong)?;
+        let text = format!(
+            "{} returned {}, but the record was corrupt all the time",
+            self.kind.verb(),
+            state.text()
+        );
+        Some(Finding::of_key(code, key, text))
     }
 
     /// Checks that an export or a prefix delete has reached every key.

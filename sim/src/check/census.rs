@@ -4,7 +4,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use reknit::model::{Causality, Key, PartitionId, Placement, QuorumState, Version};
+use reknit::model::{Dot, Key, PartitionId, Placement, QuorumState, Version};
 use reknit::storage::partition::{PartitionReader, stored_partitions};
 use reknit::storage::rows::{self, Record};
 use reknit::storage::split::stored_rules;
@@ -41,12 +41,10 @@ impl CallScope {
                 let (from, to): (Bound<Vec<u8>>, Bound<Vec<u8>>) = prefix_range(prefix);
                 let range = (from.as_ref().map(Vec::as_slice), to.as_ref().map(Vec::as_slice));
                 let quarantined = rows::quarantine(disk, range.0, usize::MAX)?;
-                let mut stored = rows::records(disk, range, usize::MAX, false)?;
-                // A stale peer may have sent an older value than the lost one.
-                stored.retain(|(key, record)| {
-                    !quarantined.contains(key)
-                        || !matches!(record.versions(), [only] if only.causality == Causality::None)
-                });
+                let mut stored = BTreeMap::from_iter(rows::records(disk, range, usize::MAX, false)?);
+                for key in outdated_keys(disk)? {
+                    stored.remove(&key);
+                }
                 let corrupt = quarantined
                     .into_iter()
                     .filter(|key| self.contains(key))
@@ -66,6 +64,20 @@ impl CallScope {
         });
         Ok(records.into_iter().collect())
     }
+}
+
+/// The keys whose record may be the older one of a stale peer: it lacks a lost version, and the node still searches for that.
+fn outdated_keys(disk: &dyn Read) -> Result<BTreeSet<Key>, StorageError> {
+    let mut keys = BTreeSet::new();
+    for key in rows::quarantine(disk, Bound::Unbounded, usize::MAX)? {
+        let (record, lost) = (rows::record(disk, &key)?, rows::quarantined_dots(disk, &key)?);
+        let has_returned = |dot: &Dot| record.versions().iter().any(|version| version.dot == *dot);
+        let has_search_ended = lost.iter().any(|dot| dot.seq == Dot::SEQ_MAX);
+        if record.is_sound() && !has_search_ended && !lost.iter().all(has_returned) {
+            keys.insert(key);
+        }
+    }
+    Ok(keys)
 }
 
 /// One partition on one disk.
@@ -93,6 +105,8 @@ pub(crate) struct Census {
     pub former: BTreeSet<usize>,
     /// The keys with rows of a collection, of which one or their own is corrupt. Calls may show them as unreadable.
     pub damaged_collections: BTreeSet<Key>,
+    /// The [`outdated_keys`] of `node`, outside partitions.
+    pub outdated: BTreeSet<Key>,
 }
 
 impl Census {
@@ -105,6 +119,9 @@ impl Census {
                 (rows::may_lack_keys(&reader)?, scope.records(&reader, &mut self.damaged_collections)?);
             let is_in_quorum = rows::identity(&reader)?.is_some_and(|it| it.quorum != QuorumState::Outside);
             replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
+        }
+        if node == self.node {
+            self.outdated = outdated_keys(&PartitionReader::new(disk, PartitionId::UNPLACED))?;
         }
         self.rules.insert(node, stored_rules(disk)?);
         self.replicas.append(&mut replicas);

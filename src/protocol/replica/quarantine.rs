@@ -117,12 +117,27 @@ impl Replica {
         self.damage.damaged.remove(key);
         let mut batch = Batch::default();
         if store.get(Table::Records, key.as_bytes())?.is_some() {
-            batch.remove(Table::Quarantine, key.as_bytes());
+            self.end_quarantine(store, &mut batch, key)?;
         } else if is_lost {
             rows::pin_quarantined(store, &mut batch, key)?;
         }
         store.apply(batch)?;
         self.lift_quarantine(store, None).map(drop)
+    }
+
+    /// Clients that follow the changes may have been shown the key as corrupt. Unless its versions have returned, no entry of the
+    /// log corrects that.
+    fn end_quarantine(
+        &mut self,
+        store: &impl Read,
+        batch: &mut Batch,
+        key: &Key,
+    ) -> Result<(), StorageError> {
+        if store.get(Table::Records, key.as_bytes())?.is_none() || rows::lacks_lost(store, key)? {
+            self.invalidate_positions(batch);
+        }
+        batch.remove(Table::Quarantine, key.as_bytes());
+        Ok(())
     }
 
     /// Whether there may be records in quarantine.
@@ -180,18 +195,12 @@ impl Replica {
         let page = rows::quarantine(store, from, LIFTED_MAX)?;
         self.damage.has_quarantine = after.is_some() || !page.is_empty();
         let mut batch = Batch::default();
-        let mut is_any_gone = false;
         for key in &page {
             let lost = rows::quarantined_dots(store, key)?;
             if lost.iter().all(|dot| self.dots.seen.contains(*dot)) {
-                batch.remove(Table::Quarantine, key.as_bytes());
+                self.end_quarantine(store, &mut batch, key)?;
                 self.damage.damaged.remove(key);
-                is_any_gone |= store.get(Table::Records, key.as_bytes())?.is_none();
             }
-        }
-        if is_any_gone {
-            // A client that follows the changes may have been shown these keys as corrupt, and no entry would correct that.
-            self.invalidate_positions(&mut batch);
         }
         store.apply(batch)?;
         let has_more = page.len() == LIFTED_MAX;

@@ -119,6 +119,27 @@ pub(crate) fn searched_dots(
     Ok((!has_ended).then_some(lost))
 }
 
+/// Whether a version that was lost with the quarantined record of `key` has not returned.
+pub(crate) fn lacks_lost(store: &(impl Read + ?Sized), key: &Key) -> Result<bool, StorageError> {
+    for dot in quarantined_dots(store, key)? {
+        if place(store, dot)?.is_none() {
+            return Ok(true);
+        }
+    }
+    Ok(false)
+}
+
+/// The record as listings and the change feed show it. While lost versions are searched, it may hold the older ones of a stale
+/// peer, and counts as corrupt (regression `listings_of_corrupt_records_and_a_stale_peer`).
+pub(crate) fn unless_outdated(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    record: Record,
+) -> Result<Record, StorageError> {
+    let may_be_outdated = searched_dots(store, key)?.is_some() && lacks_lost(store, key)?;
+    Ok(if may_be_outdated { Record::Corrupt } else { record })
+}
+
 /// Whether the quarantined record of `key` was one version without increments. If the damage is one bit of the two bytes that
 /// tell this, the checksum finds it.
 pub(crate) fn was_plain(store: &impl Read, key: &Key) -> Result<bool, StorageError> {

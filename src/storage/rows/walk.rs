@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::outlook::RowLife;
 use super::{Record, apart, chunks_in, damaged, decode_stored, quarantine};
-use crate::model::{Causality, Key, Version};
+use crate::model::{Key, Version};
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
 /// Pages grow up to this many rows while they stay below this size.
@@ -84,15 +84,9 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             _ => one.is_ok().cmp(&other.is_ok()),
         });
         rows.map(move |row| {
-            row.reduce(|saved, corrupt| {
+            row.reduce(|saved, _| {
                 let (key, record) = saved?;
-                // A stale peer may have sent this value while the lost one is still searched.
-                let is_plain = matches!(record.versions(), [only] if only.causality == Causality::None);
-                if is_plain && quarantine::searched_dots(store, &key)?.is_some() {
-                    corrupt
-                } else {
-                    Ok((key, record))
-                }
+                quarantine::unless_outdated(store, &key, record).map(|record| (key, record))
             })
         })
     }
