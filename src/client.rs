@@ -8,6 +8,7 @@ mod collections;
 use std::io::{self, Read};
 use std::time::Duration;
 
+use reknit_actor::parts::transport::tls::crypto_provider;
 use serde::Deserialize;
 use ureq::http::{Response, header};
 use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_pem};
@@ -194,9 +195,7 @@ impl HttpClient {
             let roots = authorities(authority)?;
             let tls = TlsConfig::builder()
                 .provider(TlsProvider::Rustls)
-                .unversioned_rustls_crypto_provider(std::sync::Arc::new(
-                    rustls::crypto::ring::default_provider(),
-                ))
+                .unversioned_rustls_crypto_provider(crypto_provider())
                 .root_certs(RootCerts::new_with_certs(&roots))
                 .build();
             config = config.tls_config(tls);

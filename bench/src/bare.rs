@@ -15,7 +15,7 @@ use axum::http::StatusCode;
 use axum::routing::get;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use redb::{Database, Durability, ReadableDatabase, TableDefinition};
+use redb::{Database, Durability, ReadableDatabase, ReadableTable, TableDefinition};
 use tokio::sync::{mpsc as requests, oneshot};
 
 use crate::load::{self, LoadResult, VALUE_BYTES};

@@ -8,7 +8,7 @@ use std::ops::Bound;
 use std::sync::{Arc, Mutex};
 
 use arbitrary::{Result, Unstructured};
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use reknit::storage::engine::Engine;
 use reknit::storage::{Batch, Read, Storage, Table};
 
@@ -117,35 +117,35 @@ impl MemoryFile {
 }
 
 impl StorageBackend for MemoryFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.bytes.lock().expect("nobody panics here").len() as u64)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let bytes = self.bytes.lock().expect("nobody panics here");
         let from = usize::try_from(offset).map_err(io::Error::other)?;
-        let end = from.checked_add(out.len()).ok_or(io::ErrorKind::UnexpectedEof)?;
-        out.copy_from_slice(bytes.get(from..end).ok_or(io::ErrorKind::UnexpectedEof)?);
+        let end = from.checked_add(out.len()).ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
+        out.copy_from_slice(bytes.get(from..end).ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?);
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         if len > FILE_BYTES_MAX {
-            return Err(io::ErrorKind::StorageFull.into());
+            return Err(io::Error::from(io::ErrorKind::StorageFull).into());
         }
         self.bytes.lock().expect("nobody panics here").resize(len as usize, 0);
         Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let mut bytes = self.bytes.lock().expect("nobody panics here");
         let from = usize::try_from(offset).map_err(io::Error::other)?;
-        let end = from.checked_add(data.len()).ok_or(io::ErrorKind::UnexpectedEof)?;
-        bytes.get_mut(from..end).ok_or(io::ErrorKind::UnexpectedEof)?.copy_from_slice(data);
+        let end = from.checked_add(data.len()).ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?;
+        bytes.get_mut(from..end).ok_or(io::Error::from(io::ErrorKind::UnexpectedEof))?.copy_from_slice(data);
         Ok(())
     }
 }

@@ -149,13 +149,13 @@
         && (IS_ON || !matches!(pull.selection, Selection::Recent { .. }));
     - file: src/protocol/replication/pull/stream.rs
       find: |
-        self.recent_position = Some(position).filter(|_| !self.ends_recent);
+        self.recent_position = (!self.ends_recent).then_some(position);
       replace: |
         if let Some(seen) = seen.as_ref().filter(|_| IS_ON) {
             replica.cover(seen);
             self.closes = true;
         }
-        self.recent_position = Some(position).filter(|_| !self.ends_recent);
+        self.recent_position = (!self.ends_recent).then_some(position);
 
 - id: bootstrap-endless
   class: hard

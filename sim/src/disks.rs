@@ -11,7 +11,7 @@ mod engine;
 use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use redb::StorageBackend;
+use redb::{BackendError, StorageBackend};
 use reknit::storage::StorageError;
 use reknit::storage::engine::{Engine, Place};
 use reknit_actor_sim::parts::drive::{DiskCallKind, Drive};
@@ -341,11 +341,11 @@ impl SimFile {
 }
 
 impl StorageBackend for SimFile {
-    fn len(&self) -> io::Result<u64> {
-        self.with_content(|file| Ok(file.bytes().len() as u64))
+    fn len(&self) -> Result<u64, BackendError> {
+        Ok(self.with_content(|file| Ok(file.bytes().len() as u64))?)
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.with_content(|file| {
             let start = usize::try_from(offset).map_err(io::Error::other)?;
             let end = start.saturating_add(out.len());
@@ -359,16 +359,17 @@ impl StorageBackend for SimFile {
         Ok(())
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         let grows = len > self.len()?;
         let len = usize::try_from(len).map_err(io::Error::other)?;
         self.call(DiskCallKind::Resize { grows }, |state| {
             self.content(state)?.set_len(len);
             Ok(())
-        })
+        })?;
+        Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let result = self.call(DiskCallKind::Sync, |state| {
             self.content(state)?.sync();
             Ok(())
@@ -379,10 +380,10 @@ impl StorageBackend for SimFile {
                 Ok(())
             })?;
         }
-        result
+        Ok(result?)
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let grows = offset + data.len() as u64 > self.len()?;
         let offset = usize::try_from(offset).map_err(io::Error::other)?;
         self.call(DiskCallKind::Write { grows }, |state| {
@@ -390,7 +391,8 @@ impl StorageBackend for SimFile {
             state.damage.retain(|page| page.file != self.name.file() || !page.overlaps(offset, data.len()));
             state.store_writes += u64::from(matches!(self.name, FileName::Store(_)));
             Ok(())
-        })
+        })?;
+        Ok(())
     }
 }
 

@@ -59,10 +59,10 @@ fn later_words() -> Vec<String> {
 
 fn execute(words: impl IntoIterator<Item = String>) -> ExitCode {
     let result = match args::parse(words) {
-        Ok(SimCommand::Help) => print(&args::help()),
-        Ok(SimCommand::HelpScenario) => print(&args::help_scenario()),
-        Ok(SimCommand::Schema) => print(&schema()),
-        Ok(SimCommand::Faults) => print(&catalogue::text()),
+        Ok(SimCommand::Help) => succeed_with(&args::help()),
+        Ok(SimCommand::HelpScenario) => succeed_with(&args::help_scenario()),
+        Ok(SimCommand::Schema) => succeed_with(&schema()),
+        Ok(SimCommand::Faults) => succeed_with(&catalogue::text()),
         Ok(SimCommand::Diff(one, other)) => compare(&one, &other),
         Ok(SimCommand::Run(options)) => run_or_sweep(&options, false),
         Ok(SimCommand::Verbose(options)) => run_or_sweep(&options, true),
@@ -178,7 +178,7 @@ fn answer(options: &Run, question: &WhyQuestion) -> Result<ExitCode> {
     let text = Inquiry::of(&recorder.recording())
         .answer(question, outcome.virtual_time)
         .map_err(anyhow::Error::msg)?;
-    print(&format!("{}\nThe run: {}\n", printable(text), outcome.replay_command()))
+    succeed_with(&format!("{}\nThe run: {}\n", printable(text), outcome.replay_command()))
 }
 
 /// Unless the user chose a world, plays a seed in both, so that it fails whenever it does in a sweep.
@@ -332,7 +332,7 @@ fn test_mutants(ids: &[&'static str], shrinking: Shrinking) -> Result<ExitCode> 
 /// Searches for a run that finds the mutant of this process, and prints the result as JSON for [`test_mutants`].
 fn hunt(shrinking: Shrinking) -> Result<ExitCode> {
     let mutant = mutants::chosen().and_then(mutants::find);
-    print(&serde_json::to_string(&mutants::hunt::hunt_with(mutant, shrinking)?)?)
+    succeed_with(&serde_json::to_string(&mutants::hunt::hunt_with(mutant, shrinking)?)?)
 }
 
 /// Replaces this process by one with the same arguments whose node contains this mutant.
@@ -352,11 +352,15 @@ fn exit_code(passed: bool) -> ExitCode {
     if passed { ExitCode::SUCCESS } else { ExitCode::from(VIOLATED) }
 }
 
-fn print(text: &str) -> Result<ExitCode> {
+fn print(text: &str) -> Result<()> {
     match stdout().write_all(text.as_bytes()) {
         // The reader has closed the pipe, as `head` does.
-        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => {}
-        result => result.context("cannot write to the terminal")?,
+        Err(error) if error.kind() == std::io::ErrorKind::BrokenPipe => Ok(()),
+        result => result.context("cannot write to the terminal"),
     }
-    Ok(ExitCode::SUCCESS)
+}
+
+/// Prints the whole answer of a command that has succeeded.
+fn succeed_with(text: &str) -> Result<ExitCode> {
+    print(text).map(|()| ExitCode::SUCCESS)
 }

@@ -149,8 +149,7 @@ impl BedSetup {
             origin: None,
             policies: 0,
             protocol: crate::protocol::wire::codec::PROTOCOL,
-            placement: Some(placed::without_replicas(&self.placement).into())
-                .filter(|_| !self.placement.is_empty()),
+            placement: (!self.placement.is_empty()).then(|| placed::without_replicas(&self.placement).into()),
         };
         let mut batch = Batch::default();
         let row = rows::MemberRow { member, last_seen: WallTime(0), away: Duration::ZERO };

@@ -197,7 +197,7 @@ fn name_corrupt_keys(data_dir: &Path) -> Result<(u64, u64), CliFailure> {
                 bytes += record.versions().iter().map(|version| version.size() as u64).sum::<u64>();
                 progress.show(bytes);
                 corrupt += u64::from(!record.is_sound());
-                named.extend(Some(key).filter(|_| !record.is_sound() && named.len() < NAMED_MAX));
+                named.extend((!record.is_sound() && named.len() < NAMED_MAX).then_some(key));
             }
         }
         Ok(())

@@ -61,6 +61,6 @@ pub(super) fn load(store: &dyn Read) -> Result<Option<CollectionCounts>, Storage
 
 pub(super) fn save(store: &mut impl Storage, counts: &CollectionCounts) -> Result<(), StorageError> {
     let mut batch = Batch::default();
-    batch.put(Table::Meta, COLLECTION_COUNTS, postcard::to_allocvec(counts).expect("these are numbers"));
+    batch.put(Table::Meta, COLLECTION_COUNTS, postcard::to_vec(counts).expect("these are numbers"));
     store.apply(batch)
 }

@@ -40,8 +40,8 @@ impl LifeValue {
 
     fn encode(&self) -> Bytes {
         let bytes = match self.began {
-            0 => postcard::to_allocvec(self),
-            began => postcard::to_allocvec(&(self, began)),
+            0 => postcard::to_vec(self),
+            began => postcard::to_vec(&(self, began)),
         };
         bytes.expect("these are numbers").into()
     }

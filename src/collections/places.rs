@@ -39,8 +39,8 @@ mod tests {
     #[test]
     fn places_are_stored_like_sequences_of_numbers() {
         let places = Places([vec![], vec![0, 200]], vec![255; 300]..vec![7]);
-        let stored = postcard::to_allocvec(&(&places.0, &places.1)).unwrap();
-        assert_eq!(postcard::to_allocvec(&places).unwrap(), stored);
+        let stored = postcard::to_vec(&(&places.0, &places.1)).unwrap();
+        assert_eq!(postcard::to_vec(&places).unwrap(), stored);
         assert_eq!(postcard::from_bytes::<Places>(&stored).unwrap(), places);
     }
 }

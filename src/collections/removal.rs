@@ -93,14 +93,16 @@ impl RemovedRange {
 
     /// The value of the step with which a transaction asks for these removals.
     pub fn encode(ranges: &[RemovedRange]) -> Vec<u8> {
-        postcard::to_allocvec(ranges).expect("these are numbers and bytes")
+        postcard::to_vec(ranges).expect("these are numbers and bytes")
     }
 }
 
 impl Eviction {
     /// The value of the step with which a transaction asks for it: an empty list of ranges, and then the bounds.
     pub fn encode(self) -> Vec<u8> {
-        postcard::to_extend(&self, RemovedRange::encode(&[])).expect("these are numbers")
+        let mut bytes = RemovedRange::encode(&[]);
+        postcard::to_extend(&self, &mut bytes).expect("these are numbers");
+        bytes
     }
 }
 
@@ -144,7 +146,7 @@ impl Removals {
 
     pub(super) fn save(&self, store: &mut impl Storage, owner: &Key) -> Result<(), StorageError> {
         let (mut batch, key) = (Batch::default(), Removals::key(owner));
-        let mut bytes = postcard::to_allocvec(&self.0).expect("these are numbers and bytes");
+        let mut bytes = postcard::to_vec(&self.0).expect("these are numbers and bytes");
         bytes.extend(checksum(owner, &bytes).to_be_bytes());
         match self.0.is_empty() {
             true => batch.remove(INDEX, key),

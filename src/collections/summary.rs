@@ -101,11 +101,11 @@ impl OwnerSummary {
     }
 
     pub(super) fn encode(&self, owner: &Key) -> Vec<u8> {
-        let mut bytes =
-            postcard::to_extend(self, Vec::with_capacity(192)).expect("these are numbers and bytes");
+        let mut bytes = Vec::with_capacity(192);
+        postcard::to_extend(self, &mut bytes).expect("these are numbers and bytes");
         if self.sections.iter().any(|section| section.annex != SectionAnnex::default()) {
             for section in &self.sections {
-                bytes = postcard::to_extend(&section.annex, bytes).expect("these are numbers and bytes");
+                postcard::to_extend(&section.annex, &mut bytes).expect("these are numbers and bytes");
             }
         }
         let sum = checksum(owner, &bytes);

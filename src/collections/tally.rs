@@ -86,14 +86,14 @@ impl TallyRows {
     }
 
     fn put_counts(&self, batch: &mut Batch, page: u64, counts: &[u64]) {
-        batch.put(INDEX, self.key(page, 1), postcard::to_allocvec(counts).expect("these are numbers"));
+        batch.put(INDEX, self.key(page, 1), postcard::to_vec(counts).expect("these are numbers"));
     }
 
     /// Returns the page as the child of another.
     fn put_page(&self, batch: &mut Batch, page: u64, children: &[Child]) -> Child {
         let named = Vec::from_iter(children.iter().map(|child| (&child.start[..], child.page)));
         let counts = Vec::from_iter(children.iter().map(|child| child.count));
-        batch.put(INDEX, self.key(page, 0), postcard::to_allocvec(&named).expect("these are bytes"));
+        batch.put(INDEX, self.key(page, 0), postcard::to_vec(&named).expect("these are bytes"));
         self.put_counts(batch, page, &counts);
         Child { start: children[0].start.clone(), page, count: counts.iter().sum() }
     }

@@ -411,10 +411,10 @@ fn an_invalid_policy_is_shown_with_its_place() {
     refused(
         "policies: [{prefix: cart/}]\n",
         &expect![[r#"
-        node.yaml: line 1 column 13: missing field `policy`
+        node.yaml: line 1 column 12: missing field `policy`
           |
         1 | policies: [{prefix: cart/}]
-          |             ^"#]],
+          |            ^"#]],
     );
     refused(
         "policies:\n  - {prefix: a/, policy: lww}\n  - {prefix: /a/, policy: siblings}\n",

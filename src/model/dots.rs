@@ -24,7 +24,7 @@ pub struct DotSet {
 }
 
 /// Most origins have one range, which needs no allocation.
-type Runs = SmallVec<[(u64, u64); 1]>;
+type Runs = SmallVec<(u64, u64), 1>;
 
 type EncodedDots = (Retired, Vec<(Origin, Vec<(u64, u64)>)>);
 
@@ -366,7 +366,7 @@ impl TryFrom<EncodedDots> for DotSet {
                 return Err(BadRuns);
             }
         }
-        let origins = origins.into_iter().map(|(origin, runs)| (origin, Runs::from_slice(&runs)));
+        let origins = origins.into_iter().map(|(origin, runs)| (origin, Runs::from(runs.as_slice())));
         Ok(DotSet { retired, origins: origins.collect() })
     }
 }

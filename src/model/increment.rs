@@ -27,7 +27,7 @@ impl Amount {
 /// Reads an integer without a plus sign, leading zeros or spaces.
 fn integer(text: &[u8]) -> Option<i64> {
     let is_shortest = matches!(text, [b'0'] | [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..]);
-    std::str::from_utf8(Some(text).filter(|_| is_shortest)?).ok()?.parse().ok()
+    std::str::from_utf8(is_shortest.then_some(text)?).ok()?.parse().ok()
 }
 
 #[cfg(test)]

@@ -420,10 +420,10 @@ fn tag_of(key: &[u8]) -> Option<&[u8]> {
 }
 
 fn hash_of(parts: &[&[u8]]) -> u64 {
-    let mut bytes = SmallVec::<[u8; 128]>::new();
+    let mut bytes = SmallVec::<u8, 128>::new();
     for part in parts {
-        bytes.extend_from_slice(&(part.len() as u64).to_be_bytes());
-        bytes.extend_from_slice(part);
+        bytes.extend_from_slice_copy(&(part.len() as u64).to_be_bytes());
+        bytes.extend_from_slice_copy(part);
     }
     xxh3_64(&bytes)
 }

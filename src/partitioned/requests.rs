@@ -388,7 +388,7 @@ impl<S: Storage> PartitionedNode<S> {
         {
             // Nothing was stored, so another node may carry out the request.
             let is_elsewhere = matches!(refusal, Refusal::NotServing(_));
-            forwarded.refusal = Some(refusal.clone()).filter(|_| !is_elsewhere).or(forwarded.refusal.take());
+            forwarded.refusal = (!is_elsewhere).then(|| refusal.clone()).or(forwarded.refusal.take());
             forwarded.tried.insert(from.clone());
             forwarded.asked = None;
             return self.try_forwarding(now, number);

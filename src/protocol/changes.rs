@@ -93,7 +93,7 @@ impl KnownChanges {
     /// The dots whose garbage collection cannot leave the client with a deleted value. `None` before its first step.
     fn harmless(&self) -> Option<&DotSet> {
         let first_seen = self.first_seen.as_ref().unwrap_or(&self.maybe);
-        Some(if self.told.is_empty() { first_seen } else { &self.told }).filter(|_| !self.maybe.is_empty())
+        (!self.maybe.is_empty()).then_some(if self.told.is_empty() { first_seen } else { &self.told })
     }
 
     /// Whether `told` may claim a value that the client has never received.

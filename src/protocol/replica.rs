@@ -299,11 +299,10 @@ impl Replica {
             floor = if self.clock.is_credible(seems, now) { seems } else { Stamp::default() };
         }
         // The removal of an element keeps its timestamp: it wins the tie, and loses to any later write.
-        let kept = Some(floor).filter(|_| {
-            matches!(change, Change::Tombstone)
-                && (has_value(replaced) || cell::dropped_at(replaced).is_some())
-                && key.row_part().is_some()
-        });
+        let keeps_floor = matches!(change, Change::Tombstone)
+            && (has_value(replaced) || cell::dropped_at(replaced).is_some())
+            && key.row_part().is_some();
+        let kept = keeps_floor.then_some(floor);
         // The record no longer shows a delete that was garbage-collected. The new write still needs a later timestamp
         // than that delete.
         if self.has_watermark_ahead(now, store)? {

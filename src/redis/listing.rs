@@ -65,7 +65,7 @@ impl DatabaseListing {
         let command = arguments.command;
         let mut listing = DatabaseListing {
             command,
-            database: Some(database).filter(|_| command != "flushall"),
+            database: (command != "flushall").then_some(database),
             pattern: None,
             prefix: Vec::new(),
             cursor: (0, None),

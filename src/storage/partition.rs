@@ -289,11 +289,11 @@ pub fn place(partition: PartitionId, table: Table, key: &[u8]) -> Vec<u8> {
 
 /// Like [`place`], but allocates no memory for a short key.
 #[inline]
-pub(crate) fn short_place(partition: PartitionId, table: Table, key: &[u8]) -> SmallVec<[u8; 96]> {
+pub(crate) fn short_place(partition: PartitionId, table: Table, key: &[u8]) -> SmallVec<u8, 96> {
     let mut place = SmallVec::with_capacity(HEAD_BYTES + key.len());
-    place.extend_from_slice(&partition.0.to_be_bytes());
+    place.extend_from_slice_copy(&partition.0.to_be_bytes());
     place.push(table as u8);
-    place.extend_from_slice(key);
+    place.extend_from_slice_copy(key);
     place
 }
 

@@ -591,8 +591,8 @@ fn checksum(key: &Key, format: u8, rest: &[u8]) -> u64 {
 fn checksum_of(name: &[u8], format: u8, rest: &[u8]) -> u64 {
     let parts = [&(name.len() as u32).to_be_bytes()[..], name, &[format], rest];
     if name.len() + rest.len() < COPIED_BYTES_MAX {
-        let mut bytes = SmallVec::<[u8; COPIED_BYTES_MAX]>::new();
-        parts.iter().for_each(|part| bytes.extend_from_slice(part));
+        let mut bytes = SmallVec::<u8, COPIED_BYTES_MAX>::new();
+        parts.iter().for_each(|part| bytes.extend_from_slice_copy(part));
         return xxh3_64(&bytes);
     }
     let mut hasher = Xxh3Default::new();

@@ -26,7 +26,7 @@ impl ClientPool {
         self.refused.fetch_add(1, Relaxed);
         self.problem_until.store(until, Relaxed);
         self.next_warning
-            .fetch_update(Relaxed, Relaxed, |due| (due <= now.0.as_secs()).then_some(until))
+            .try_update(Relaxed, Relaxed, |due| (due <= now.0.as_secs()).then_some(until))
             .ok()?;
         self.problem(now)
     }

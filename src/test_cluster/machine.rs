@@ -1,10 +1,9 @@
 //! One node of a test cluster: its disk, and the process that runs on it.
 
-use std::io;
 use std::sync::Arc;
 
-use redb::StorageBackend;
 use redb::backends::InMemoryBackend;
+use redb::{BackendError, StorageBackend};
 
 use super::executor::{Executor, NodeTasks};
 use super::network::{VirtualLinks, VirtualSocket};
@@ -87,23 +86,23 @@ impl TurnObserver for DurableTurns {
 pub(super) struct MemoryFile(Arc<InMemoryBackend>);
 
 impl StorageBackend for MemoryFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.0.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.0.read(offset, out)
     }
 
-    fn set_len(&self, len: u64) -> io::Result<()> {
+    fn set_len(&self, len: u64) -> Result<(), BackendError> {
         self.0.set_len(len)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         Ok(())
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         let end = offset + data.len() as u64;
         if end > self.0.len()? {
             self.0.set_len(end)?;

@@ -141,7 +141,7 @@ pub fn take_turn<A: Actor>(actor: &mut A, now: Now, inputs: Vec<Input<A>>) -> Re
 /// # Errors
 /// The message is too large, or its type has no encoding.
 pub fn encode(message: &impl Serialize) -> Result<Bytes, String> {
-    let frame = postcard::to_stdvec(message).map_err(|error| format!("cannot encode a message: {error}"))?;
+    let frame = postcard::to_vec(message).map_err(|error| format!("cannot encode a message: {error}"))?;
     if frame.len() > MESSAGE_BYTES_MAX {
         return Err(format!("a message has {} bytes, but the limit is {MESSAGE_BYTES_MAX}", frame.len()));
     }

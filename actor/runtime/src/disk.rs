@@ -118,7 +118,7 @@ impl Disk {
     /// # Errors
     /// The value has no encoding, such as a sequence of unknown length.
     pub fn put<T: Serialize + ?Sized>(&mut self, name: &str, value: &T) -> io::Result<()> {
-        let bytes = postcard::to_stdvec(value)
+        let bytes = postcard::to_vec(value)
             .map_err(|error| io::Error::other(format!("cannot encode `{name}` for the disk: {error}")))?;
         let sum = checksum(name, &bytes);
         let is_unchanged = self.sums.get(name) == Some(&sum)

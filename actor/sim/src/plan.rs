@@ -195,8 +195,8 @@ fn spread_over_syncs(scenario: &mut Scenario, first: usize, fault: Fault) {
         let crash = restart.line.replacen("restart", "crash", 1);
         Step { at: restart.at, line: format!("{crash} {moment} {} at-start", position(draws, 1)) }
     };
-    for (index, pair) in scenario.timeline.split_off(first).chunks_exact(2).enumerate() {
-        let (mut begin, restart) = (pair[0].clone(), pair[1].clone());
+    for (index, pair) in scenario.timeline.split_off(first).as_chunks::<2>().0.iter().enumerate() {
+        let [mut begin, restart] = pair.clone();
         if index == 0 && draws.chance(40) {
             let restart = Step { at: Duration::ZERO, ..restart.clone() };
             scenario.timeline.extend([at_start(&mut draws, &restart), restart]);

@@ -181,11 +181,13 @@ impl Command<'_> {
 
     fn add_of_elements(&mut self, kind: Kind, name: &str, arguments: &[Bytes]) -> Option<()> {
         match (name, arguments) {
-            ("HSET", pairs) => pairs.chunks_exact(2).for_each(|pair| self.put(kind, &pair[0], &pair[1])),
+            ("HSET", pairs) => {
+                pairs.as_chunks().0.iter().for_each(|[field, value]| self.put(kind, field, value))
+            }
             ("SADD", members) => members.iter().for_each(|member| self.put(kind, member, &Bytes::new())),
             ("ZADD", pairs) => {
-                for pair in pairs.chunks_exact(2) {
-                    self.put(kind, &pair[1], &number(&pair[0])?.to_string().into());
+                for [score, member] in pairs.as_chunks().0 {
+                    self.put(kind, member, &number(score)?.to_string().into());
                 }
             }
             ("XADD", [id, ..]) if id == "*" => {

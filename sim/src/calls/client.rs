@@ -293,5 +293,5 @@ fn shown_value(value: &KeyValue) -> ShownValue {
 pub(crate) fn filled(value: &str, size: usize) -> Bytes {
     let mut rng = MomentRng::new(random::key(0, value), Duration::ZERO, 0);
     let letters = std::iter::repeat_with(|| b'0' + rng.below(64) as u8);
-    value.bytes().chain([b' ']).chain(letters).take(size.max(value.len())).collect()
+    value.bytes().chain(*b" ").chain(letters).take(size.max(value.len())).collect()
 }

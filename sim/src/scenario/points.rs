@@ -74,7 +74,7 @@ impl Point {
                 return messages.iter().any(|message| name_of(message) == Some(self.name()));
             }
             Output::Send { message, .. } => name_of(message),
-            Output::Event(event) => Some(event.name).filter(|_| self.needs_placement()),
+            Output::Event(event) => self.needs_placement().then_some(event.name),
             Output::Stop => None,
         };
         name == Some(self.name())

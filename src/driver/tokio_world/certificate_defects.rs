@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use reknit_actor::parts::transport::tls::has_name;
+use reknit_actor::parts::transport::tls::{crypto_provider, has_name};
 use rustls::client::WebPkiServerVerifier;
 use rustls::client::danger::ServerCertVerifier;
 use rustls::pki_types::{CertificateDer, ServerName, UnixTime};
@@ -33,7 +33,7 @@ pub(crate) fn defects(
     names: &[String],
 ) -> Vec<CertificateDefect> {
     let Some((own, between)) = chain.split_first() else { return Vec::new() };
-    let (provider, now) = (Arc::new(rustls::crypto::ring::default_provider()), UnixTime::now());
+    let (provider, now) = (crypto_provider(), UnixTime::now());
     let any_name = ServerName::try_from("localhost").expect("it is a host name");
     let as_server = WebPkiServerVerifier::builder_with_provider(Arc::clone(roots), Arc::clone(&provider))
         .build()

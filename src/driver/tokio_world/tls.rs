@@ -8,7 +8,7 @@ use std::io;
 use std::path::Path;
 use std::sync::{Arc, Mutex, RwLock};
 
-use reknit_actor::parts::transport::tls::{FILE_BYTES_MAX, TlsKeys, failed, host};
+use reknit_actor::parts::transport::tls::{FILE_BYTES_MAX, TlsKeys, crypto_provider, failed, host};
 use tokio::net::TcpStream;
 use tokio_rustls::{client, server};
 
@@ -136,7 +136,7 @@ impl Pair {
         let keys = Arc::new(TlsKeys::read([certificate, key, authority], read)?);
         let TlsKeys { chain, key, roots, verifier, .. } = &*keys;
         let defects = defects(chain, roots, &names);
-        let provider = rustls::crypto::ring::default_provider();
+        let provider = crypto_provider();
         let algorithms = provider.signature_verification_algorithms;
         let signer = provider
             .key_provider

@@ -12,7 +12,7 @@ use crate::storage::rows::outlook::Outlook;
 use crate::storage::{Batch, Range, Table, rows};
 
 /// The first key of a chunk. Short keys lie within the nodes of the tree, so a search follows fewer pointers.
-type ChunkStart = SmallVec<[u8; 40]>;
+type ChunkStart = SmallVec<u8, 40>;
 
 /// Range digests by the first key of their chunk.
 #[derive(Debug, Default)]
@@ -100,7 +100,7 @@ impl ChunkTable {
             Some(at) => self.unsaved[at as usize].1 = Some(chunk.digest),
             None => {
                 chunk.row = self.saved + self.unsaved.len() as u64;
-                self.unsaved.push((ChunkStart::from_slice(start), Some(chunk.digest)));
+                self.unsaved.push((ChunkStart::from(start.as_slice()), Some(chunk.digest)));
             }
         }
         start

@@ -507,7 +507,7 @@ impl Poll {
         };
         let pair = [held.dot, self.ballot.dot];
         let result = VoteResult { key: key.clone(), pair, confirmed: Version { votes: 0, ..winner }, votes };
-        PollOutcome::Decided(Box::new((Some(result).filter(|_| !mark_stands), count)))
+        PollOutcome::Decided(Box::new(((!mark_stands).then_some(result), count)))
     }
 }
 

@@ -68,7 +68,7 @@ impl Membership {
         let others: BTreeMap<_, _> = members.map(|member| (member.id.clone(), member.quorum)).collect();
         let own = self.me.quorum;
         let mut hasher = xxhash_rust::xxh3::Xxh3Default::new();
-        let mine = Some((&self.me.id, &own)).filter(|_| belongs(own));
+        let mine = belongs(own).then_some((&self.me.id, &own));
         let before = others.range(..&self.me.id);
         for (id, state) in before.chain(mine).chain(others.range(&self.me.id..)) {
             hasher.update(&(id.as_str().len() as u64).to_be_bytes());

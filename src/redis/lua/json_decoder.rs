@@ -124,7 +124,8 @@ fn escape(text: &[u8]) -> Option<(char, usize)> {
         return Some((b"\"\\/\x08\x0c\n\r\t"[at].into(), 2));
     }
     let add = |unit: u16, digit: &u8| Some(unit << 4 | char::from(*digit).to_digit(16)? as u16);
-    let units = text.chunks_exact(6).map_while(|code| code.strip_prefix(b"\\u")?.iter().try_fold(0, add));
+    let units =
+        text.as_chunks::<6>().0.iter().map_while(|code| code.strip_prefix(b"\\u")?.iter().try_fold(0, add));
     let character = char::decode_utf16(units).next()?.ok()?;
     Some((character, 6 * character.len_utf16()))
 }

@@ -24,7 +24,7 @@ impl DataFile {
         if file.metadata()?.len() == 0 {
             system::overwrite_in_place(&file);
         }
-        let backend = FileBackend::new(file.try_clone()?).map_err(io::Error::other)?;
+        let backend = FileBackend::new(file.try_clone()?);
         Ok(DataFile { backend, file, has_sync_failed: AtomicBool::new(false) })
     }
 
@@ -42,27 +42,27 @@ impl Drop for DataFile {
 }
 
 impl StorageBackend for DataFile {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.backend.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         self.backend.read(offset, out)
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.backend.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.backend.sync_data().inspect_err(|_| self.has_sync_failed.store(true, Ordering::SeqCst))
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         self.backend.write(offset, data)
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         // The next user may open the file as soon as it is unlocked.
         self.evict_after_failure();
         self.backend.close()

@@ -172,10 +172,7 @@ impl OpenDatabase {
     pub fn flushed(&self) -> Result<Option<u64>, StorageError> {
         match self.begin_read().map_err(broken)?.open_table(FLUSHED) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
-            table => {
-                let turn = table.map_err(broken)?.get(()).map_err(broken)?;
-                Ok(turn.map(|turn| turn.value()))
-            }
+            table => Ok(table.map_err(broken)?.get(()).map_err(broken)?.map(|turn| turn.value())),
         }
     }
 

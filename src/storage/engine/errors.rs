@@ -46,7 +46,7 @@ pub fn broken(error: impl Into<redb::Error>) -> StorageError {
         {
             StorageError::Damaged(error.to_string())
         }
-        error @ (redb::Error::TableTypeMismatch { .. } | redb::Error::TableIsMultimap(_)) => {
+        error @ (redb::Error::TableTypeMismatch(_) | redb::Error::TableIsMultimap(_)) => {
             StorageError::Damaged(error.to_string())
         }
         redb::Error::Io(error)

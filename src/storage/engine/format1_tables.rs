@@ -2,7 +2,7 @@
 //!
 //! Release d5583f5 moves most rows of such a file into blocks before it refuses the file. So a row may be in either place.
 
-use redb::{ReadOnlyTable, ReadTransaction, ReadableDatabase, TableDefinition, TableError};
+use redb::{ReadOnlyTable, ReadTransaction, ReadableDatabase, ReadableTable, TableDefinition, TableError};
 
 use super::database::{OpenDatabase, blocks_name, unblocked_name};
 use super::errors::broken;
@@ -50,7 +50,7 @@ impl Format1Tables {
 
 impl Read for Format1Tables {
     fn get(&self, table: Table, key: &[u8]) -> Result<Option<Vec<u8>>, StorageError> {
-        let value = self.rows(table)?.map(|rows| rows.get(key)).transpose().map_err(broken)?.flatten();
+        let value = self.rows(table)?.map(|rows| rows.get_owned(key)).transpose().map_err(broken)?.flatten();
         match value {
             None if self.has_blocks(table) => self.blocks.get(table, key),
             value => Ok(value.map(|value| value.value().to_vec())),
@@ -72,7 +72,7 @@ impl Read for Format1Tables {
             found = self.blocks.range(table, range, reverse)?.take(limit).collect::<Result<_, _>>()?;
         }
         if let Some(rows) = self.rows(table)? {
-            let mut rows = rows.range::<&[u8]>(range).map_err(broken)?;
+            let mut rows = rows.range(range).map_err(broken)?;
             for row in std::iter::from_fn(|| if reverse { rows.next_back() } else { rows.next() }).take(limit)
             {
                 let (key, value) = row.map_err(broken)?;

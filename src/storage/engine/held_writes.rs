@@ -60,7 +60,7 @@ impl HeldWrites {
 }
 
 impl StorageBackend for HeldWrites {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         let changes = self.0.changes.load();
         let after = |length: u64, (_, change): (usize, &FileChange)| match change {
             FileChange::Write { offset, data } => length.max(offset + data.len() as u64),
@@ -70,11 +70,11 @@ impl StorageBackend for HeldWrites {
         Ok(changes.iter().flat_map(|held| held.iter()).fold(self.0.file.len()?, after))
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         let Some(held) = &*self.0.changes.load() else { return self.0.file.read(offset, out) };
         let end = offset.saturating_add(out.len() as u64);
         if end > self.len()? {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         let place = |position: u64| (position.clamp(offset, end) - offset) as usize;
         let (stored, beyond) = out.split_at_mut(place(self.0.file.len()?));
@@ -96,17 +96,17 @@ impl StorageBackend for HeldWrites {
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         if self.hold(|| FileChange::SetLength(length)) { Ok(()) } else { self.0.file.set_len(length) }
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         // A sync before the first change is about what an earlier process wrote. It changes no byte.
         let has_changes = self.0.changes.load().as_ref().is_some_and(|held| !held.is_empty());
         if has_changes && self.hold(|| FileChange::Sync) { Ok(()) } else { self.0.file.sync_data() }
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         if self.hold(|| FileChange::Write { offset, data: data.to_vec() }) {
             Ok(())
         } else {
@@ -114,7 +114,7 @@ impl StorageBackend for HeldWrites {
         }
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.0.file.close()
     }
 

@@ -4,7 +4,7 @@
 
 use std::collections::BTreeMap;
 
-use redb::{StorageBackend, Value};
+use redb::{BackendError, StorageBackend, Value};
 
 use super::block::Block;
 use super::database::blocks_name;
@@ -368,7 +368,9 @@ impl RemainsReader<'_> {
         let place = format_args!("page {} ({name})", link.position / PAGE_BYTES);
         let mut bytes = vec![0; link.bytes as usize];
         match self.file.bytes.read(link.position, &mut bytes) {
-            Err(error) if is_unreadable(&error) || error.kind() == std::io::ErrorKind::UnexpectedEof => {
+            Err(BackendError::Io(error))
+                if is_unreadable(&error) || error.kind() == std::io::ErrorKind::UnexpectedEof =>
+            {
                 self.note(FILE, &format!("{place} cannot be read: {error}"));
                 return Ok(None);
             }

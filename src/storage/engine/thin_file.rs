@@ -172,7 +172,7 @@ impl<F: StorageBackend> ThinFile<F> {
     }
 
     fn store_extent(&self, extent: usize, end: u32) -> io::Result<()> {
-        self.file.write(EXTENTS_AT + 4 * extent as u64, &end.to_be_bytes())
+        Ok(self.file.write(EXTENTS_AT + 4 * extent as u64, &end.to_be_bytes())?)
     }
 
     /// Removes the extents beyond `length`, as far as they are at the end of the real file. redb shrinks its file only
@@ -192,7 +192,7 @@ impl<F: StorageBackend> ThinFile<F> {
         self.file.write(SYNCED_AT, &self.synced.fetch_min(kept, Ordering::SeqCst).min(kept).to_be_bytes())?;
         // The header must be durable first. Otherwise, the file would look truncated after a crash.
         self.file.sync_data()?;
-        self.file.set_len(HEADER_BYTES + self.stored.fetch_min(kept, Ordering::SeqCst).min(kept))
+        Ok(self.file.set_len(HEADER_BYTES + self.stored.fetch_min(kept, Ordering::SeqCst).min(kept))?)
     }
 }
 
@@ -262,13 +262,13 @@ impl ExtentPiece {
 }
 
 impl<F: StorageBackend> StorageBackend for ThinFile<F> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         Ok(self.length.load(Ordering::SeqCst))
     }
 
-    fn read(&self, mut offset: u64, mut out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, mut offset: u64, mut out: &mut [u8]) -> Result<(), BackendError> {
         if offset.saturating_add(out.len() as u64) > self.len()? {
-            return Err(io::ErrorKind::UnexpectedEof.into());
+            return Err(io::Error::from(io::ErrorKind::UnexpectedEof).into());
         }
         while !out.is_empty() {
             let piece = ExtentPiece::at(offset);
@@ -285,19 +285,22 @@ impl<F: StorageBackend> StorageBackend for ThinFile<F> {
         Ok(())
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.file.write(LENGTH_AT, &length.to_be_bytes())?;
-        if self.length.swap(length, Ordering::SeqCst) > length { self.shrink(length) } else { Ok(()) }
+        if self.length.swap(length, Ordering::SeqCst) > length {
+            self.shrink(length)?;
+        }
+        Ok(())
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         let stored = self.stored.load(Ordering::SeqCst);
         self.file.sync_data()?;
         let has_grown = self.synced.fetch_max(stored, Ordering::SeqCst) < stored;
         if has_grown { self.file.write(SYNCED_AT, &stored.to_be_bytes()) } else { Ok(()) }
     }
 
-    fn write(&self, mut offset: u64, mut data: &[u8]) -> io::Result<()> {
+    fn write(&self, mut offset: u64, mut data: &[u8]) -> Result<(), BackendError> {
         while !data.is_empty() {
             let piece = ExtentPiece::at(offset);
             let (part, rest) = data.split_at(piece.bytes.min(data.len()));
@@ -309,7 +312,7 @@ impl<F: StorageBackend> StorageBackend for ThinFile<F> {
         Ok(())
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.file.close()
     }
 

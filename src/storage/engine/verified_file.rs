@@ -146,39 +146,39 @@ impl PageExpectation {
 }
 
 impl<F: StorageBackend> StorageBackend for VerifiedFile<F> {
-    fn len(&self) -> io::Result<u64> {
+    fn len(&self) -> Result<u64, BackendError> {
         self.file.len()
     }
 
-    fn read(&self, offset: u64, out: &mut [u8]) -> io::Result<()> {
+    fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
         match self.file.read(offset, out) {
-            Err(error) if is_unreadable(&error) => {
-                Err(self.damaged(offset, &format!("cannot be read ({error})")))
+            Err(BackendError::Io(error)) if is_unreadable(&error) => {
+                Err(self.damaged(offset, &format!("cannot be read ({error})")).into())
             }
-            Ok(()) if offset >= PAGE_BYTES => self.verify(offset, out),
+            Ok(()) if offset >= PAGE_BYTES => Ok(self.verify(offset, out)?),
             result => result,
         }
     }
 
-    fn set_len(&self, length: u64) -> io::Result<()> {
+    fn set_len(&self, length: u64) -> Result<(), BackendError> {
         self.file.set_len(length)
     }
 
-    fn sync_data(&self) -> io::Result<()> {
+    fn sync_data(&self) -> Result<(), BackendError> {
         self.file.sync_data()
     }
 
-    fn write(&self, offset: u64, data: &[u8]) -> io::Result<()> {
+    fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
         if offset >= PAGE_BYTES {
             let written = PageExpectation::Written(PageExpectation::short(xxh3_64(data).into()));
             self.expectation(offset)
-                .ok_or(io::ErrorKind::FileTooLarge)?
+                .ok_or(io::Error::from(io::ErrorKind::FileTooLarge))?
                 .store(written.encode(), Ordering::Release);
         }
         self.file.write(offset, data)
     }
 
-    fn close(&self) -> io::Result<()> {
+    fn close(&self) -> Result<(), BackendError> {
         self.file.close()
     }
 

@@ -106,7 +106,7 @@ pub fn quarantined_dots(store: &(impl Read + ?Sized), key: &Key) -> Result<Vec<D
     let Some((rest, count)) = bytes.split_last_chunk::<4>() else { return Ok(Vec::new()) };
     let count = u32::from_be_bytes(*count) as usize;
     let dots = count.checked_mul(16).and_then(|len| rest.len().checked_sub(len)).map(|at| &rest[at..]);
-    Ok(dots.unwrap_or_default().chunks_exact(16).filter_map(decode_dot).collect())
+    Ok(dots.unwrap_or_default().as_chunks::<16>().0.iter().filter_map(|dot| decode_dot(dot)).collect())
 }
 
 /// The lost dots of the quarantined record of `key`, unless the search for them has ended.

@@ -119,7 +119,8 @@ fn decode_sums(name: &[u8], bytes: &[u8]) -> Option<(RangeDigest, Option<Outlook
         return None;
     }
     if format == FORMAT_PLAIN_CHUNK {
-        return Some((plain(at.u16()?, at.u128()?), None)).filter(|_| at.is_done());
+        let digest = plain(at.u16()?, at.u128()?);
+        return at.is_done().then_some((digest, None));
     }
     let keys = at.u64()?;
     let live = Fingerprint { count: at.u64()?, sum: at.u128()? };

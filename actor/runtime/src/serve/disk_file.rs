@@ -38,7 +38,7 @@ fn load(folder: &Path, path: &Path, id: &NodeId) -> Result<Disk, Fatal> {
     })?;
     if path.symlink_metadata().is_err_and(|error| error.kind() == io::ErrorKind::NotFound) {
         create_whole(path, |file| -> Result<(), Fatal> {
-            Ok(begin(&Database::builder().create_with_backend(FileBackend::new(file)?)?)?.commit()?)
+            Ok(begin(&Database::builder().create_with_backend(FileBackend::new(file))?)?.commit()?)
         })?;
     }
     hide(path);

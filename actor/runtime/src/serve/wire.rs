@@ -73,7 +73,7 @@ pub(super) fn content(frame: &[u8]) -> Option<&[u8]> {
 
 /// The frame of a value of this crate.
 pub(super) fn pack(value: &impl Serialize) -> Bytes {
-    sealed(&postcard::to_stdvec(value).expect("our types have an encoding"))
+    sealed(&postcard::to_vec(value).expect("our types have an encoding"))
 }
 
 pub(super) fn unpack<T: DeserializeOwned>(frame: &Bytes) -> Result<T, String> {

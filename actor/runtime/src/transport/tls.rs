@@ -5,6 +5,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use rustls::client::verify_server_name;
+use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
@@ -18,6 +19,15 @@ use crate::NodeId;
 
 /// Maximum size of a PEM file, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
+
+/// The cryptography of all TLS connections.
+#[expect(
+    deprecated,
+    reason = "ring has no post-quantum algorithms, but snow and rcgen use it too, and AWS-LC is a large C build"
+)]
+pub fn crypto_provider() -> Arc<CryptoProvider> {
+    Arc::new(rustls::crypto::ring::default_provider())
+}
 
 /// One reading of the certificate files.
 pub struct TlsKeys {
@@ -72,7 +82,7 @@ impl TlsKeys {
         for root in &authorities {
             roots.add(root.clone()).map_err(|error| failed(authority, error))?;
         }
-        let (roots, provider) = (Arc::new(roots), Arc::new(rustls::crypto::ring::default_provider()));
+        let (roots, provider) = (Arc::new(roots), crypto_provider());
 
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
         let verifier = verifier.allow_unauthenticated().build().map_err(|error| failed(authority, error))?;

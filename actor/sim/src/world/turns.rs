@@ -173,7 +173,7 @@ impl<S: System> World<S> {
         self.break_connections(node);
         let machine = &mut self.machines[node];
         // Without power, a sync in the actor's `Drop` does not reach the disk.
-        machine.disk.get().sprung = Some(Moment::BeforeSync).filter(|_| what == "crash");
+        machine.disk.get().sprung = (what == "crash").then_some(Moment::BeforeSync);
         self.cluster.actors[node] = None;
         machine.process.frames.iter().for_each(|(from, frame)| machine.backlogs[*from].remove(frame.len()));
         machine.process = Process::new(self.cluster.now);

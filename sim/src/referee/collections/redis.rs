@@ -186,7 +186,7 @@ fn read(content: &KeyContent, kind: CollectionKind, name: &str, rest: &[&str]) -
 }
 
 fn write(content: &mut KeyContent, kind: CollectionKind, name: &str, rest: &[&str]) -> Option<RedisReply> {
-    let pairs = rest.chunks_exact(2);
+    let pairs = rest.as_chunks::<2>().0.iter();
     Some(match (name, rest) {
         ("HSET", _) => count(pairs.filter(|pair| content.put(kind, bytes(pair[0]), bytes(pair[1]))).count()),
         ("ZADD", _) if pairs.clone().all(|pair| pair[0].parse::<i64>().is_ok()) => {

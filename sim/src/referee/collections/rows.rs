@@ -92,9 +92,9 @@ impl ModelLife {
             [floor, 1, until, _, replaces @ ..] => (*floor, *until, replaces),
             _ => return None,
         };
-        let began = replaces.chunks_exact(3).remainder().first().copied().unwrap_or(0);
-        let replaces =
-            replaces.chunks_exact(3).map(|it| (it[0], Stamp { millis: it[1], counter: it[2] as u16 }));
+        let (replaces, rest) = replaces.as_chunks::<3>();
+        let began = rest.first().copied().unwrap_or(0);
+        let replaces = replaces.iter().map(|it| (it[0], Stamp { millis: it[1], counter: it[2] as u16 }));
         Some(ModelLife { writer, stamp: version.stamp, floor, until, replaces: replaces.collect(), began })
     }
 

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use bytes::Bytes;
+use reknit_actor::parts::transport::tls::crypto_provider;
 use resp_rs::resp2::{Frame, Parser, frame_to_bytes};
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer};
@@ -107,7 +108,7 @@ fn tls(url: &RedisUrl, trusted: &[CertificateDer<'static>]) -> Result<ClientConn
         Some(path) => read_pem(path)?,
         None => [&rustls_native_certs::load_native_certs().certs, trusted].concat(),
     });
-    let config = ClientConfig::builder_with_provider(Arc::new(rustls::crypto::ring::default_provider()));
+    let config = ClientConfig::builder_with_provider(crypto_provider());
     let config = config.with_safe_default_protocol_versions()?.with_root_certificates(roots);
     let config = match &url.certificate_file {
         None => config.with_no_client_auth(),

@@ -231,7 +231,7 @@ impl PullStream {
             _ if self.losses != replica.losses() => {}
             Selection::Recent { since } => {
                 self.ends_recent = position.at == position.end;
-                self.recent_position = Some(position).filter(|_| !self.ends_recent);
+                self.recent_position = (!self.ends_recent).then_some(position);
                 self.rest = self.ends_recent.then_some(Selection::Rest { since, until: position });
             }
             Selection::All | Selection::Rest { .. } => {

@@ -83,7 +83,7 @@ fn readable_bytes(file: &LogFile) -> Result<Vec<u8>, StorageError> {
     let mut bytes = vec![0; length(&**file)?];
     for (start, page) in (0..).step_by(super::PAGE_BYTES).zip(bytes.chunks_mut(super::PAGE_BYTES)) {
         match file.read(start, page) {
-            Err(error) if is_unreadable(&error) => page.fill(0),
+            Err(redb::BackendError::Io(error)) if is_unreadable(&error) => page.fill(0),
             result => result.map_err(broken)?,
         }
     }

@@ -314,7 +314,7 @@ impl Harness {
             censuses: after.as_ref().map(|after| (&start.census, after)),
             owed: &start.owed,
             written: &written,
-            slowest_clock: Some(start.slowest_clock).filter(|_| !is_clock_set),
+            slowest_clock: (!is_clock_set).then_some(start.slowest_clock),
             is_final: open.is_final,
         };
         if let CallAnswer::Keys(shown) = answer {
