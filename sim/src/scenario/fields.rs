@@ -174,7 +174,7 @@ pub const FIELDS: &[Field] = &[
         "placement rules, as texts or as mappings",
     ),
     field("config", "labels", "{ site: x }", "none", "labels of all nodes"),
-    field("config", "capacity", "2", "1", "capacity of all nodes"),
+    field("config", "capacity", "2", "1", "capacity of all nodes, from 1 to 64"),
     field(
         "config",
         "seed_nodes",
