@@ -224,8 +224,16 @@
 - id: drop-beside-quarantine
   class: hard
   hunt: partitions
+  scenario: corrupt_copy_at_the_last_question
   effect: A node drops its replica although the only other copy of a record is in quarantine.
+  # The damaged node does not answer, and the asking one takes only the dots of the answer. Each guard masks the other.
   edits:
+    - file: src/protocol/gc/handshake.rs
+      find: |
+        let is_staying = cx.membership.me().mode != crate::model::Mode::Draining && cx.replica.is_whole();
+      replace: |
+        let is_whole = if IS_ON { !cx.replica.state().may_lack_keys() } else { cx.replica.is_whole() };
+        let is_staying = cx.membership.me().mode != crate::model::Mode::Draining && is_whole;
     - file: src/protocol/gc/handshake.rs
       find: |
         covered.clone_from(whole);
