@@ -12,7 +12,8 @@ async function main() {
   assert.deepEqual(replies.map(([, reply]) => reply), ["OK", 2, "12"]);
   await client.quit();
 
-  const { RedisStore } = require("connect-redis");
+  // It is offered only to `import`, which does not search NODE_PATH.
+  const { RedisStore } = await import(`${process.env.NODE_PATH}/connect-redis/dist/connect-redis.js`);
   const session = createClient({ url: `redis://127.0.0.1:${process.argv[2]}` });
   await session.connect();
   const store = new RedisStore({ client: session, prefix: "sess:" });
