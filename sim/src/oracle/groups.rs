@@ -423,12 +423,16 @@ impl Groups {
 
     /// See [`Oracle::disk_replaced`].
     pub fn disk_replaced(&mut self, at: Duration, node: &str, disk: &Dump, others: &[(&str, Dump)]) {
-        for number in self.corrupted.take().map_or(0..self.groups.len(), |group| group..group + 1) {
+        let corrupted = self.corrupted.take();
+        for number in corrupted.map_or(0..self.groups.len(), |group| group..group + 1) {
             let records = self.view(number, node, disk).held();
             let others: Vec<_> =
                 self.held(number, others.iter().map(|(other, disk)| (*other, disk))).collect();
             let Group { oracle, holders, losing, .. } = &mut self.groups[number];
-            losing.clear();
+            // A corrupt record excuses at most its own key, and `confirmations` decides that.
+            if corrupted.is_none() {
+                losing.clear();
+            }
             holders.remove(node);
             holders.extend(records.is_some().then(|| node.to_owned()));
             oracle.disk_replaced(at, node, &records.unwrap_or_default(), &others);
