@@ -149,6 +149,7 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         }
     }
     allow_many_files();
+    return_large_blocks_at_once();
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| NodeFailure::start("start the I/O runtime", error))?;
     let reread = || configuration(arguments);
@@ -202,6 +203,13 @@ fn allow_many_files() {
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: maximum, maximum }) {
         tracing::warn!(event = "few-files", "cannot raise the limit of {current:?} open files: {error}");
     }
+}
+
+/// Lets the allocator give a freed block of 1 MiB or more back to the system without a delay. Otherwise, a load of such values
+/// keeps up to 80 MiB of freed blocks, and takes a node beyond its `memory`. That load gets about a third slower.
+fn return_large_blocks_at_once() {
+    const LARGE_KIB: std::ffi::c_long = 1024;
+    mimalloc::option_set(mimalloc::sys::mi_option_arena_purge_immediate_size, LARGE_KIB);
 }
 
 /// Runs the node until a signal or a failure.
