@@ -47,8 +47,10 @@ impl ClusterLevel {
     /// Level 10: majority edits, joined sides and shelves in histories. The row of a collision or a fork tells that the rivals have met.
     /// An eviction writes a marker for each element, and handshakes tell the clocks of idle nodes.
     pub const TENTH: ClusterLevel = ClusterLevel(10);
+    /// Level 11: the messages and kinds of data that release 0.1.12 adds.
+    pub const ELEVENTH: ClusterLevel = ClusterLevel(11);
     /// The highest level that this release supports.
-    pub const LATEST: ClusterLevel = ClusterLevel::TENTH;
+    pub const LATEST: ClusterLevel = ClusterLevel::ELEVENTH;
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {
