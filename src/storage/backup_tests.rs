@@ -90,13 +90,13 @@ fn a_backup_names_its_format_and_a_later_one_is_refused() {
     };
     assert!(in_format(Format::SECOND).starts_with(MAGIC), "release d5583f5 restores it");
     let mut latest = in_format(Format::LATEST);
-    assert!(latest.starts_with(b"reknit backup 11\n"));
+    assert!(latest.starts_with(b"reknit backup 12\n"));
     let mut restored = Memory::default();
     restore(&mut latest.as_slice(), &mut restored).unwrap();
     assert_eq!(format::of(&restored).unwrap(), Format::LATEST);
 
-    latest.splice(..MAGIC.len(), *b"reknit backup 12\n");
+    latest.splice(..MAGIC.len(), *b"reknit backup 13\n");
 
     let error = check(&mut latest.as_slice()).unwrap_err().to_string();
-    assert!(error.starts_with("the data has format 12, but this release reads formats 1 to 11"), "{error}");
+    assert!(error.starts_with("the data has format 13, but this release reads formats 1 to 12"), "{error}");
 }
