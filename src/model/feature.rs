@@ -69,6 +69,8 @@ pub(crate) enum Feature {
     Shelves,
     /// Members read each other's clocks, and tell the damage of their rows.
     Checkups,
+    /// Each sector of the write-ahead log has a checksum and the number of its turn.
+    CheckedSectors,
 }
 
 impl Feature {
@@ -88,6 +90,7 @@ impl Feature {
             }
             Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves | EvictedElements
             | ToldClocks | Checkups => ClusterLevel::TENTH,
+            CheckedSectors => ClusterLevel::ELEVENTH,
         }
     }
 }

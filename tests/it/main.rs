@@ -18,6 +18,7 @@ mod golden;
 mod hostile;
 mod import;
 mod lifecycle;
+mod log_damage;
 mod old_names;
 mod old_paths;
 mod partitions;

@@ -33,7 +33,10 @@ const FLUSHED: TableDefinition<'static, (), u64> = TableDefinition::new("flushed
 /// Numbers by name. Earlier releases ignore this table, so a number may be outdated.
 const NOTES: TableDefinition<'static, &str, u64> = TableDefinition::new("notes");
 /// The note with a turn that was durable in the write-ahead log.
-const LOGGED: &str = "logged";
+pub const LOGGED: &str = "logged";
+/// The same note for a turn with a checked record. Earlier releases cannot read such a record. If they missed it, they would repair
+/// the store, instead of refusing its format.
+pub const LOGGED_CHECKED: &str = "logged-checked";
 /// The note with the space of free pages and runs: as redb has last counted it, less the growth of the tables since.
 const SPARE_BYTES: &str = "spare-bytes";
 
@@ -178,13 +181,13 @@ impl OpenDatabase {
 
     /// A turn that was durable in the write-ahead log. `None` if only earlier releases have written to the file.
     pub fn logged(&self) -> Result<Option<u64>, StorageError> {
-        self.note(LOGGED)
+        Ok(self.note(LOGGED)?.max(self.note(LOGGED_CHECKED)?))
     }
 
-    /// Stores that the write-ahead log durably has the turns up to this one.
-    pub fn set_logged(&self, turn: u64) -> Result<(), StorageError> {
+    /// Stores that the write-ahead log durably has the turns up to this one. `note` is [`LOGGED`] or [`LOGGED_CHECKED`].
+    pub fn set_logged(&self, note: &str, turn: u64) -> Result<(), StorageError> {
         let write = self.begin_transaction()?;
-        update_note(&write, LOGGED, |logged| logged.max(turn))?;
+        update_note(&write, note, |logged| logged.max(turn))?;
         write.commit().map_err(broken)
     }
 
@@ -223,7 +226,7 @@ impl OpenDatabase {
         ))
     }
 
-    fn note(&self, name: &str) -> Result<Option<u64>, StorageError> {
+    pub(super) fn note(&self, name: &str) -> Result<Option<u64>, StorageError> {
         match self.begin_read().map_err(broken)?.open_table(NOTES) {
             Err(TableError::TableDoesNotExist(_)) => Ok(None),
             table => Ok(table.map_err(broken)?.get(name).map_err(broken)?.map(|number| number.value())),
@@ -232,10 +235,13 @@ impl OpenDatabase {
 
     /// Prepares this database to replace `old`, whose rows it has. It gets the place of `old` in the write-ahead log.
     pub fn adopt(&self, old: &OpenDatabase) -> Result<(), StorageError> {
-        let (flushed, logged) = (old.flushed()?.unwrap_or(0), old.logged()?.unwrap_or(0));
+        let flushed = old.flushed()?.unwrap_or(0);
         let write = self.begin_transaction()?;
         write.open_table(FLUSHED).map_err(broken)?.insert((), flushed).map_err(broken)?;
-        update_note(&write, LOGGED, |_| logged)?;
+        for note in [LOGGED, LOGGED_CHECKED] {
+            let logged = old.note(note)?.unwrap_or(0);
+            update_note(&write, note, |_| logged)?;
+        }
         write.commit().map_err(broken)
     }
 

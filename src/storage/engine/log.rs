@@ -3,11 +3,10 @@
 //! The log has two files. While the turns of one file are flushed to redb, new turns go to the other. Files are
 //! overwritten and rarely change their size, so most syncs change no metadata.
 //!
-//! A record fills whole sectors. The first byte of each sector says whether a record begins there, so no value
-//! can imitate a record. Turns are numbered without gaps. A torn record can therefore only be the last one, and a
-//! gap shows that an earlier record is damaged.
+//! A [record] fills whole [sectors](sector). Turns are numbered without gaps, so a gap shows that a record is
+//! damaged. Only the last record can be torn, and its sectors [tell that from damage](tail).
 //!
-//! A log that has lost its last records looks like a shorter one. redb therefore notes the last turn at an orderly stop. A file
+//! Zeros or the former content in the place of the last records look like a shorter log. redb therefore notes the last turn at an orderly stop. A file
 //! also never begins with zeros, and never gets shorter than it was at first.
 //!
 //! The first write to a page fills it, so that the operating system need not read old pages first. The log is
@@ -17,7 +16,10 @@
 //! redb stores the number of the last turn that it contains, and opening a store reads all later turns from
 //! the log. Before a turn is acknowledged, the node checks that its files still have their names.
 
+mod record;
 pub(super) mod remains;
+mod sector;
+mod tail;
 
 use redb::StorageBackend;
 
@@ -25,16 +27,12 @@ use super::errors::{broken, incomplete};
 use super::layer::Layer;
 use super::turn::Turn;
 use crate::storage::{Batch, StorageError};
+pub use record::RecordLayout;
+use sector::{LogSector, SECTOR_BYTES, end_sector};
+use tail::LogTail;
 
-const SECTOR_BYTES: usize = 512;
 /// The unit in which the operating system caches files.
 const PAGE_BYTES: usize = 4096;
-/// The first byte of a sector in which a record begins.
-const BEGINS: u8 = 1;
-/// The first byte of every other sector of a record.
-const CONTINUES: u8 = 2;
-/// Checksum, length and number of the turn.
-const HEADER_BYTES: usize = 24;
 /// A file grows in steps. This many steps make up its maximum size.
 const GROWTH_STEPS: usize = 64;
 /// The intended size of a file, divided by this number, is reserved for the changes of one more input: 4 MiB on real
@@ -51,6 +49,9 @@ pub type LogFile = Box<dyn StorageBackend>;
 #[derive(Debug)]
 pub struct Log {
     files: [LogFile; 2],
+    leftovers: [Leftovers; 2],
+    /// The layout of the next record.
+    layout: RecordLayout,
     active: usize,
     /// The length of the active file.
     length: usize,
@@ -72,25 +73,45 @@ pub struct Replayed {
     pub active: Layer,
 }
 
-/// A valid record and its place.
-struct ValidRecord {
-    file: usize,
-    start: usize,
-    end: usize,
-    turn: u64,
-    changes: Vec<u8>,
+/// The content of a file that a torn write could leave in place, and that would then look like damage.
+#[derive(Clone, Copy, Debug)]
+struct Leftovers {
+    /// No plain or broken sector lies at or behind this position.
+    foreign_end: usize,
+    has_broken_sector: bool,
+    /// Whether the place of the next record is durably a checked sector. After a failed sync, a read cannot tell that.
+    is_prepared: bool,
+}
+
+impl Leftovers {
+    fn of(file: &[u8]) -> Leftovers {
+        let has_foreign_sector = LogSector::all(file, 0).any(LogSector::is_foreign);
+        Leftovers {
+            // If an earlier run has failed to sync its zeros, the disk has more such sectors than the page cache.
+            foreign_end: if has_foreign_sector { file.len() } else { 0 },
+            has_broken_sector: LogSector::all(file, 0).any(|sector| sector == LogSector::Broken),
+            is_prepared: false,
+        }
+    }
+
+    /// Whether they must be cleared before a record is written at `start`. Plain records may overwrite plain ones.
+    fn are_in_the_way(self, layout: RecordLayout, start: usize) -> bool {
+        match layout {
+            RecordLayout::Plain => self.has_broken_sector,
+            RecordLayout::Checked => !self.is_prepared || self.foreign_end > start,
+        }
+    }
 }
 
 impl Log {
-    /// Fills the first part of both files with an empty record and zeros.
+    /// Fills the first part of both files with an end sector and zeros.
     ///
     /// # Errors
     /// Fails if the disk is full or broken.
     pub fn create(files: &[LogFile; 2], file_bytes_max: usize) -> Result<(), StorageError> {
         for file in files {
             fill(&**file, 0, first_length(file_bytes_max))?;
-            file.write(0, &encode(0, &[])).map_err(broken)?;
-            file.sync_data().map_err(broken)?;
+            write_durably(&**file, 0, &end_sector(0, 0))?;
         }
         Ok(())
     }
@@ -100,12 +121,11 @@ impl Log {
     /// # Errors
     /// Fails if the disk is broken.
     pub fn has_turns(file: &dyn StorageBackend) -> Result<bool, StorageError> {
-        let mut found = Vec::new();
-        find_records(0, &read(file, 0, length(file)?)?, 0, &mut found);
-        Ok(!found.is_empty())
+        Ok(!record::find_all(&[read_all(file)?], 0).is_empty())
     }
 
-    /// Opens a log and reads all turns after `flushed`, the last turn that redb holds.
+    /// Opens a log and reads all turns after `flushed`, the last turn that redb holds. `logged` is that of
+    /// [`Log::verify`], if redb has one.
     ///
     /// # Errors
     /// [`StorageError::Damaged`] if a file is missing, or a turn that was durable.
@@ -113,27 +133,32 @@ impl Log {
         files: [LogFile; 2],
         file_bytes_max: usize,
         flushed: u64,
+        logged: Option<u64>,
     ) -> Result<(Log, Replayed), StorageError> {
-        let mut found = Vec::new();
-        for (number, file) in files.iter().enumerate() {
-            let length = length(&**file)?;
-            if length == 0 {
-                return Err(StorageError::Damaged(format!(
-                    "file {number} of the write-ahead log is missing"
-                )));
-            }
-            find_records(number, &read(&**file, 0, length)?, flushed, &mut found);
+        let mut contents = [read_all(&*files[0])?, read_all(&*files[1])?];
+        if let Some(number) = contents.iter().position(Vec::is_empty) {
+            return Err(StorageError::Damaged(format!("file {number} of the write-ahead log is missing")));
         }
-        found.sort_by_key(|record| record.turn);
+        let mut found = record::find_all(&contents, flushed);
         let missing = (flushed + 1..).zip(&found).find(|(expected, record)| record.turn != *expected);
         if let Some((expected, _)) = missing {
             return Err(StorageError::Damaged(format!(
                 "turn {expected} is missing from the write-ahead log"
             )));
         }
+        if LogTail::after(&found, flushed, logged).mend_plain(&mut contents).is_some() {
+            found = record::find_all(&contents, flushed);
+        }
+        let tail = LogTail::after(&found, flushed, logged);
+        if tail.is_damaged(&contents) {
+            let turn = tail.turn;
+            return Err(StorageError::Damaged(format!("turn {turn} of the write-ahead log is unreadable")));
+        }
 
         let mut log = Log {
             files,
+            leftovers: contents.each_ref().map(|bytes| Leftovers::of(bytes)),
+            layout: RecordLayout::Plain,
             active: 0,
             length: 0,
             end: 0,
@@ -148,10 +173,9 @@ impl Log {
             // The sync of the last record may have failed. The operating system may then treat its pages as written,
             // although the disk does not hold them. Write them again.
             let file = &log.files[last.file];
-            let record = read(&**file, last.start, last.end - last.start)?;
-            file.write(last.start as u64, &record).map_err(broken)?;
-            file.sync_data().map_err(broken)?;
+            write_durably(&**file, last.start, &contents[last.file][last.start..last.end])?;
         }
+        drop(contents);
         let mut turn = Turn::default();
         for record in found {
             let changes = Batch::parse(record.changes).ok_or_else(|| {
@@ -193,7 +217,8 @@ impl Log {
         Ok(())
     }
 
-    /// Makes the files what [`Log::verify`] expects. Earlier releases leave an unused file full of zeros.
+    /// Makes the files what [`Log::verify`] expects. Earlier releases leave an unused file full of zeros, and a
+    /// repair leaves the damage.
     ///
     /// # Errors
     /// Fails if the disk is broken.
@@ -202,12 +227,24 @@ impl Log {
             let old_length = length(&**file)?;
             fill(&**file, old_length, old_length.max(first_length(self.file_bytes_max)))?;
             // An earlier attempt may have left its sector only in the page cache, so each sector is written.
-            let first = Some(read(&**file, 0, SECTOR_BYTES)?).filter(|first| *first != [0; SECTOR_BYTES]);
-            file.write(0, &first.unwrap_or_else(|| encode(0, &[]))).map_err(broken)?;
-            file.sync_data().map_err(broken)?;
+            let first = read(&**file, 0, SECTOR_BYTES)?;
+            match LogSector::of(&first, 0) {
+                LogSector::Zeros | LogSector::Broken => write_durably(&**file, 0, &end_sector(0, 0))?,
+                _ => write_durably(&**file, 0, &first)?,
+            }
         }
         self.length = length(&*self.files[self.active])?;
         Ok(())
+    }
+
+    /// The layout of the next record.
+    pub fn layout(&self) -> RecordLayout {
+        self.layout
+    }
+
+    /// Sets the layout of later records. It is plain at first.
+    pub fn set_layout(&mut self, layout: RecordLayout) {
+        self.layout = layout;
     }
 
     /// The number of the last turn.
@@ -241,7 +278,7 @@ impl Log {
 
     /// Announces the size that the changes of the open turn have so far.
     pub fn expect(&mut self, bytes: usize) {
-        self.open_turn_bytes = record_bytes(HEADER_BYTES + bytes);
+        self.open_turn_bytes = self.layout.record_bytes(bytes) + self.layout.end_bytes();
     }
 
     /// Extends the active file so that it has space. The file stays as it is if the disk is full, or if it would have to grow
@@ -271,22 +308,44 @@ impl Log {
     /// # Errors
     /// Fails if the disk is broken, or full and the reserve is too small. The turn may or may not be durable then.
     pub fn append(&mut self, turn: &[Batch]) -> Result<(), StorageError> {
-        let mut record = encode(self.last_turn + 1, turn);
-        let end = self.end + record.len();
-        if end > self.length {
-            self.grow(end.next_multiple_of(growth_step(self.file_bytes_max)))?;
+        let mut sectors = self.layout.encode(self.end, self.last_turn + 1, turn);
+        let written_end = self.end + sectors.len();
+        if written_end > self.length {
+            self.grow(written_end.next_multiple_of(growth_step(self.file_bytes_max)))?;
         }
-        let file = &*self.files[self.active];
+        if self.leftovers[self.active].are_in_the_way(self.layout, self.end) {
+            self.clear_leftovers()?;
+        }
         // Fill a new page. If it is not cached, the operating system would otherwise read it from the disk first.
         // The tiny files of tests get smaller pages, so that they still contain remains of earlier records.
         let page = PAGE_BYTES.min(2 * growth_step(self.file_bytes_max));
-        if end > self.end.next_multiple_of(page) {
-            record.resize(end.next_multiple_of(page).min(self.length) - self.end, 0);
+        if written_end > self.end.next_multiple_of(page) {
+            sectors.resize(written_end.next_multiple_of(page).min(self.length) - self.end, 0);
         }
-        file.write(self.end as u64, &record).map_err(broken)?;
-        file.sync_data().map_err(broken)?;
-        (self.end, self.open_turn_bytes) = (end, 0);
+        write_durably(&*self.files[self.active], self.end, &sectors)?;
+        self.end = written_end - self.layout.end_bytes();
+        self.open_turn_bytes = 0;
         self.last_turn += 1;
+        if self.layout == RecordLayout::Plain {
+            let leftovers = &mut self.leftovers[self.active];
+            leftovers.foreign_end = leftovers.foreign_end.max(self.end);
+            leftovers.is_prepared = false;
+        }
+        Ok(())
+    }
+
+    /// Durably leaves an end sector at the place of the next record, and no foreign sector behind it.
+    fn clear_leftovers(&mut self) -> Result<(), StorageError> {
+        let file = &*self.files[self.active];
+        let foreign_end = self.leftovers[self.active].foreign_end.min(self.length);
+        let behind = self.end + SECTOR_BYTES;
+        // The zeros come first. If their sync fails, the next run still finds a foreign sector before them, and repeats them.
+        if behind < foreign_end {
+            write_durably(file, behind, &vec![0; foreign_end - behind])?;
+        }
+        write_durably(file, self.end, &end_sector(self.last_turn, self.end))?;
+        self.leftovers[self.active] =
+            Leftovers { foreign_end: foreign_end.min(self.end), has_broken_sector: false, is_prepared: true };
         Ok(())
     }
 
@@ -305,8 +364,7 @@ impl Log {
     /// # Errors
     /// Fails if the disk is broken.
     pub fn trim(&mut self) -> Result<(), StorageError> {
-        let length = self
-            .end
+        let length = (self.end + self.layout.end_bytes())
             .next_multiple_of(growth_step(self.file_bytes_max))
             .max(first_length(self.file_bytes_max));
         if length < self.length {
@@ -358,78 +416,19 @@ fn read(file: &dyn StorageBackend, start: usize, length: usize) -> Result<Vec<u8
     Ok(bytes)
 }
 
-/// Finds all valid records of turns after `flushed`. Older records are remains that will be overwritten.
-fn find_records(file: usize, bytes: &[u8], flushed: u64, found: &mut Vec<ValidRecord>) {
-    let mut start = 0;
-    while start < bytes.len() {
-        let Some((content, length)) = decode(&bytes[start..]) else {
-            start += SECTOR_BYTES;
-            continue;
-        };
-        let end = start + length;
-        let turn = u64_at(&content, 16);
-        if turn > flushed {
-            let changes = content[HEADER_BYTES..].to_vec();
-            found.push(ValidRecord { file, start, end, turn, changes });
-        }
-        start = end;
-    }
+fn read_all(file: &dyn StorageBackend) -> Result<Vec<u8>, StorageError> {
+    read(file, 0, length(file)?)
 }
 
-/// The size of the sectors that hold `length` bytes of header and changes.
-fn record_bytes(length: usize) -> usize {
-    length.div_ceil(SECTOR_BYTES - 1) * SECTOR_BYTES
-}
-
-/// Converts a turn to whole sectors.
-fn encode(number: u64, turn: &[Batch]) -> Vec<u8> {
-    let changes = || turn.iter().map(Batch::as_bytes);
-    let length = HEADER_BYTES + changes().map(<[u8]>::len).sum::<usize>();
-    let header = [length as u64, number].map(u64::to_be_bytes);
-    let checked = || std::iter::once(header.as_flattened()).chain(changes());
-    let mut checksum = xxhash_rust::xxh3::Xxh3Default::new();
-    checked().for_each(|part| checksum.update(part));
-
-    let mut sectors = Vec::with_capacity(record_bytes(length) + PAGE_BYTES);
-    sectors.push(BEGINS);
-    sectors.extend_from_slice(&checksum.digest().to_be_bytes());
-    for part in checked() {
-        let free = sectors.len().next_multiple_of(SECTOR_BYTES) - sectors.len();
-        let (first, rest) = part.split_at(free.min(part.len()));
-        sectors.extend_from_slice(first);
-        for chunk in rest.chunks(SECTOR_BYTES - 1) {
-            sectors.push(CONTINUES);
-            sectors.extend_from_slice(chunk);
-        }
-    }
-    sectors.resize(sectors.len().next_multiple_of(SECTOR_BYTES), 0);
-    sectors
-}
-
-/// Returns the content of the record at the start of `bytes` and the length of its sectors. Returns `None` if there
-/// is no complete and intact record.
-fn decode(bytes: &[u8]) -> Option<(Vec<u8>, usize)> {
-    if bytes.len() < SECTOR_BYTES || bytes[0] != BEGINS {
-        return None;
-    }
-    let length = usize::try_from(u64_at(bytes, 9)).ok().filter(|length| *length >= HEADER_BYTES)?;
-    let sectors = bytes.get(..length.div_ceil(SECTOR_BYTES - 1).checked_mul(SECTOR_BYTES)?)?;
-    let mut content = Vec::with_capacity(sectors.len());
-    for (number, sector) in sectors.chunks(SECTOR_BYTES).enumerate() {
-        if sector[0] != if number == 0 { BEGINS } else { CONTINUES } {
-            return None;
-        }
-        content.extend_from_slice(&sector[1..]);
-    }
-    content.truncate(length);
-    let is_intact = xxhash_rust::xxh3::xxh3_64(&content[8..]) == u64_at(&content, 0);
-    is_intact.then_some((content, sectors.len()))
-}
-
-fn u64_at(bytes: &[u8], at: usize) -> u64 {
-    u64::from_be_bytes(bytes[at..at + 8].try_into().expect("eight bytes"))
+fn write_durably(file: &dyn StorageBackend, start: usize, bytes: &[u8]) -> Result<(), StorageError> {
+    file.write(start as u64, bytes).map_err(broken)?;
+    file.sync_data().map_err(broken)
 }
 
 #[cfg(test)]
 #[path = "log_tests.rs"]
 mod tests;
+
+#[cfg(test)]
+#[path = "log/damage_tests.rs"]
+mod damage_tests;

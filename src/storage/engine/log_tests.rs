@@ -8,7 +8,7 @@ const FILE_BYTES_MAX: usize = 4096;
 const VALUE_BYTES: usize = 900;
 
 fn open(files: &[SharedFile; 2], flushed: u64) -> Result<(Log, Replayed), StorageError> {
-    Log::open(files.clone().map(|file| Box::new(file) as LogFile), FILE_BYTES_MAX, flushed)
+    Log::open(files.clone().map(|file| Box::new(file) as LogFile), FILE_BYTES_MAX, flushed, Some(0))
 }
 
 fn created() -> [SharedFile; 2] {
@@ -87,12 +87,12 @@ fn all_turns_after_the_last_flush_are_replayed() {
 
 #[test]
 fn a_torn_last_record_ends_the_log_and_is_overwritten() {
-    for torn_byte in [0, 1, 9, 17, 30, 511, 512, 513, 700] {
+    for lost_sector in [4, 5] {
         let files = written(3, 9);
-        damage(&files[0], 4 * SECTOR_BYTES as u64 + torn_byte);
+        files[0].write(lost_sector * SECTOR_BYTES as u64, &[0; SECTOR_BYTES]).unwrap();
 
         let (mut log, _) = open(&files, 0).unwrap();
-        assert_eq!(log.last_turn(), 2, "torn at {torn_byte}");
+        assert_eq!(log.last_turn(), 2, "without sector {lost_sector}");
         log.append(&turn(7)).unwrap();
 
         let (log, replayed) = open(&files, 0).unwrap();
@@ -128,7 +128,7 @@ fn a_missing_file_of_the_log_is_reported() {
 #[test]
 fn a_value_cannot_imitate_a_record() {
     let mut forged = Batch::default();
-    let record = encode(2, &turn(9));
+    let record = RecordLayout::Plain.encode(0, 2, &turn(9));
     // Wherever these values are stored, one copy begins at a sector boundary of the log or one byte after it.
     for offset in 0..SECTOR_BYTES {
         forged.put(Table::Records, format!("{offset}"), [vec![0; offset], record.clone()].concat());
@@ -137,7 +137,7 @@ fn a_value_cannot_imitate_a_record() {
     let mut turn = Turn::default();
     turn.apply(&forged);
     open(&files, 0).unwrap().0.append(&turn.take()).unwrap();
-    damage(&files[0], 100);
+    files[0].write(0, &end_sector(0, 0)).unwrap();
 
     assert_eq!(open(&files, 0).unwrap().0.last_turn(), 0);
 }

@@ -2,7 +2,9 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use super::*;
-use crate::model::Key;
+use crate::model::{ClusterLevel, Key};
+use crate::storage::engine::database::LOGGED;
+use crate::storage::engine::shared_file::SharedDisk;
 use crate::storage::format::Format;
 use crate::storage::{Batch, RawRow, Read, Storage, Table, rows};
 use crate::testing::golden;
@@ -93,4 +95,49 @@ fn a_store_of_format_1_is_converted_also_after_the_next_release_has_refused_it()
         Vec::from_iter(files(refused.path()).into_keys()),
         ["reknit.log.0", "reknit.log.1", "reknit.redb"]
     );
+}
+
+fn store_format(engine: &mut Engine, level: ClusterLevel) {
+    let mut batch = Batch::default();
+    format::put(&mut batch, Format::of(level));
+    engine.apply(batch).and_then(|()| engine.persist()).unwrap();
+}
+
+/// The layouts of the first records in the first file of the log. Each has one sector.
+fn are_plain(disk: &SharedDisk, records: u64) -> Vec<bool> {
+    let is_plain = |record: u64| {
+        let mut length = [0; 8];
+        disk.log[0].read(record * 512 + 9, &mut length).unwrap();
+        u64::from_be_bytes(length) < 512
+    };
+    (0..records).map(is_plain).collect()
+}
+
+#[test]
+fn an_earlier_release_can_read_the_log_up_to_the_format_that_it_refuses() {
+    let disk = SharedDisk::default();
+    let mut engine = Engine::open_in(&disk).unwrap();
+    for level in [ClusterLevel::TENTH, ClusterLevel::ELEVENTH, ClusterLevel::ELEVENTH] {
+        store_format(&mut engine, level);
+    }
+    drop(engine);
+    let mut engine = Engine::open_in(&disk).unwrap();
+    store_format(&mut engine, ClusterLevel::ELEVENTH);
+
+    assert_eq!(are_plain(&disk, 4), [true, true, false, false]);
+    let database = engine.store.database();
+    assert_eq!(database.logged().unwrap(), Some(3));
+    assert_eq!(database.note(LOGGED).unwrap(), Some(0), "it misses no turn");
+}
+
+#[test]
+fn checked_records_are_flushed_at_once_if_the_format_falls() {
+    let mut engine = Engine::open_in(&SharedDisk::default()).unwrap();
+    engine.set_flush_clock(Box::new(|| std::time::Duration::ZERO));
+    store_format(&mut engine, ClusterLevel::ELEVENTH);
+    assert_eq!(engine.store.flushed().unwrap(), Some(0));
+
+    store_format(&mut engine, ClusterLevel::TENTH);
+
+    assert_eq!(engine.store.flushed().unwrap(), Some(2));
 }

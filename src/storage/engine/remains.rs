@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 use redb::{BackendError, StorageBackend, Value};
 
 use super::block::Block;
-use super::database::blocks_name;
+use super::database::{LOGGED, LOGGED_CHECKED, blocks_name};
 use super::directory::{FILE, LOG};
 use super::errors::broken;
 use super::log::{self, LogFile};
@@ -141,7 +141,9 @@ impl RemainsReader<'_> {
         // A lost table of runs, or the lost last commit, may have had newer rows of any key.
         self.damage.gaps.lacks_turns |= !has_all_tables || flushed.is_none();
         self.damage.lacks_files |= self.file.is_cut && self.damage.gaps != StoreGaps::default();
-        let logged = notes.iter().find(|(name, _)| name == b"logged").and_then(|(_, value)| number(value));
+        let is_logged = |name: &[u8]| name == LOGGED.as_bytes() || name == LOGGED_CHECKED.as_bytes();
+        let logged =
+            notes.iter().filter(|(name, _)| is_logged(name)).filter_map(|(_, value)| number(value)).max();
         Ok((flushed.and_then(|rows| number(&rows.first()?.1)), logged))
     }
 

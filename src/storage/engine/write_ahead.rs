@@ -18,13 +18,14 @@ use std::sync::mpsc::{Receiver, TryRecvError, channel};
 use std::time::Duration;
 
 use super::compaction::{Compactor, OwnedPlace};
+use super::database::{LOGGED, LOGGED_CHECKED};
 use super::flush::{Flush, FlushEnd, FlushResult, FreeSpace};
 use super::lane::{self, LaneKind};
-use super::log::{Log, LogFile};
+use super::log::{Log, LogFile, RecordLayout};
 use super::merge::RunMerge;
 use super::room::RoomGauge;
-use super::snapshot::DurableState;
-use crate::storage::{Batch, DiskRoom, StorageError};
+use super::snapshot::{DurableState, Snapshot};
+use crate::storage::{Batch, DiskRoom, StorageError, Table, format};
 
 /// Maximum pause after a turn while a flush is late.
 const PAUSE_MAX: Duration = Duration::from_millis(18);
@@ -113,6 +114,8 @@ pub struct WriteAhead {
     layer_times: Option<(Duration, Duration)>,
     /// Whether the active layer removes a large value.
     frees_space: bool,
+    /// Whether the format has fallen within the active layer. An earlier release can open the store only after its flush.
+    has_lowered_format: bool,
     /// Whether the last complete layer stayed below [`QUIET_PERCENT`]. Its file shrinks after its flush.
     is_quiet: bool,
 }
@@ -152,8 +155,9 @@ impl WriteAhead {
                 0
             }
         };
-        let (log, replayed) = Log::open(files, file_bytes_max, flushed)?;
-        if let Some(logged) = store.database().logged()? {
+        let logged = store.database().logged()?;
+        let (log, replayed) = Log::open(files, file_bytes_max, flushed, logged)?;
+        if let Some(logged) = logged {
             log.verify(logged)?;
         }
         let mut opened = WriteAhead {
@@ -178,6 +182,7 @@ impl WriteAhead {
             sync_time: Duration::ZERO,
             layer_times: None,
             frees_space: false,
+            has_lowered_format: false,
             is_quiet: false,
         };
         let mut layers = vec![Arc::new(replayed.active)];
@@ -186,6 +191,7 @@ impl WriteAhead {
             opened.prepare_flush(store, Some(last_turn));
         }
         store.set_layers(layers, opened.log.last_turn());
+        opened.log.set_layout(RecordLayout::of(format::of(&Snapshot::new(store))?));
         Ok(opened)
     }
 
@@ -206,7 +212,8 @@ impl WriteAhead {
         // If the flush has left the file unusable, the note fails, too.
         let _ = self.wait_for_flush();
         let (database, last_turn) = (store.database(), self.log.last_turn());
-        if database.logged()? < Some(last_turn) { database.set_logged(last_turn) } else { Ok(()) }
+        let note = if self.log.layout() == RecordLayout::Checked { LOGGED_CHECKED } else { LOGGED };
+        if database.logged()? < Some(last_turn) { database.set_logged(note, last_turn) } else { Ok(()) }
     }
 
     /// Lets flushes compact the store at `place`.
@@ -339,6 +346,7 @@ impl WriteAhead {
         }
         let (began, last) = self.layer_times.get_or_insert((now, now));
         let life = match self.gauge.room {
+            _ if self.has_lowered_format => Duration::ZERO,
             DiskRoom::Short | DiskRoom::Scarce => SHORT_LIFE_MAX,
             _ if self.frees_space => LAYER_AGE_MAX,
             _ => LAYER_LIFE_MAX,
@@ -378,6 +386,7 @@ impl WriteAhead {
             |batch: &&Batch| lane::kind(lane::of_row(batch.at(0).table, batch.at(0).key)) == LaneKind::Large;
         self.frees_space |=
             turn.iter().filter(is_large).flat_map(Batch::iter).any(|change| change.value.is_none());
+        self.follow_format(&turn);
         store.add_turn(self.log.last_turn(), turn);
 
         let began = self.observed_time();
@@ -387,6 +396,18 @@ impl WriteAhead {
             observer(TurnTimes { append, flush_wait });
         }
         Ok(pause)
+    }
+
+    /// Gives later records the layout of the format that a durable turn has stored. That turn itself has the old layout, so an
+    /// earlier release reads up to it, and refuses the format.
+    fn follow_format(&mut self, turn: &[Batch]) {
+        let changes = turn.iter().filter(|batch| batch.at(0).table == Table::Meta).flat_map(Batch::iter);
+        let formats =
+            changes.filter_map(|change| format::in_row(change.table, change.key, change.value?)?.ok());
+        if let Some(layout) = formats.last().map(RecordLayout::of) {
+            self.has_lowered_format |= layout == RecordLayout::Plain && self.log.layout() != layout;
+            self.log.set_layout(layout);
+        }
     }
 
     /// Flushes the active layer if its log file is full. Returns the pause that a late flush needs.
@@ -417,6 +438,7 @@ impl WriteAhead {
         store.freeze();
         self.prepare_flush(store, Some(self.log.last_turn()));
         (self.frees_space, self.is_quiet, self.layer_times) = (false, false, None);
+        self.has_lowered_format = false;
         self.frozen_bytes = self.log.bytes();
         if self.is_tight() {
             self.log.trim()?;

@@ -1,8 +1,9 @@
 //! The readable turns of a write-ahead log that may be damaged.
 
-use super::{
-    LogFile, SECTOR_BYTES, ValidRecord, decode, find_records, first_length, length, record_bytes, u64_at,
-};
+use super::record::{self, ValidRecord};
+use super::sector::{self, LogSector, SECTOR_BYTES, u64_at};
+use super::tail::{LogTail, last_begun_turn};
+use super::{LogFile, first_length, length};
 use crate::storage::engine::errors::broken;
 use crate::storage::engine::flipped_bit;
 use crate::storage::engine::verified_file::is_unreadable;
@@ -10,8 +11,8 @@ use crate::storage::{Batch, StorageError};
 
 /// Maximum number of records in which a flipped bit is corrected.
 const MENDED_RECORDS_MAX: usize = 16;
-/// The place of its length in a record.
-const LENGTH: std::ops::Range<usize> = 9..17;
+/// Fills the sectors that the drive cannot read. They then count as broken; zeros would pass for a torn write.
+const UNREADABLE: u8 = 0xff;
 
 #[derive(Debug, Default)]
 pub(in crate::storage::engine) struct LogRemains {
@@ -22,7 +23,7 @@ pub(in crate::storage::engine) struct LogRemains {
     pub lacks_files: bool,
     /// Each with the number of its file, if that is known.
     pub faults: Vec<(Option<usize>, String)>,
-    /// No file has a later turn.
+    /// No file has any part of a later turn.
     pub last_turn: u64,
 }
 
@@ -50,20 +51,35 @@ pub(in crate::storage::engine) fn read(
     let mut found = records(&contents, flushed.unwrap_or(0));
     if let Some(flushed) = flushed {
         for attempt in 0.. {
-            let Some(turn) = first_missing(&found, flushed, logged) else { break };
-            let Some(file) =
-                (attempt < MENDED_RECORDS_MAX).then(|| mend(&mut contents, &found, turn)).flatten()
-            else {
+            let tail = LogTail::after(&found, flushed, logged);
+            let turn = tail.turn;
+            let may_mend = attempt < MENDED_RECORDS_MAX;
+            let was_durable = found.last().map(|record| record.turn).max(logged) >= Some(turn);
+            if !was_durable && !tail.is_damaged(&contents) {
+                if !may_mend || tail.mend_plain(&mut contents).is_none() {
+                    break;
+                }
+                found = records(&contents, flushed);
+                continue;
+            }
+            let file = may_mend
+                .then(|| mend_checked(&mut contents, turn).or_else(|| tail.mend_plain(&mut contents)))
+                .flatten();
+            found = records(&contents, flushed);
+            if !found.iter().any(|record| record.turn == turn) {
                 remains.faults.push((None, format!("turn {turn} is missing")));
                 remains.is_whole = false;
                 break;
-            };
-            remains.faults.push((Some(file), format!("turn {turn} has one flipped bit, so nothing is lost")));
-            found = records(&contents, flushed);
+            }
+            remains.faults.push((file, format!("turn {turn} has one flipped bit, so nothing is lost")));
         }
     }
     let last = found.last().map(|record| record.turn);
-    remains.last_turn = last.max(flushed).max(logged).unwrap_or(0);
+    let known = last.max(flushed).max(logged).unwrap_or(0);
+    // Each sector may be a part of a further turn. The repaired store skips their numbers, so that it never takes one for its own.
+    let sectors = contents.iter().map(|bytes| (bytes.len() / SECTOR_BYTES) as u64).sum();
+    let skipped = if remains.is_whole && flushed.is_some() { 0 } else { sectors };
+    remains.last_turn = known.max(last_begun_turn(&contents)).saturating_add(skipped);
     if flushed.is_none() {
         // Turns that redb has do no harm again, as long as all later ones follow.
         let first =
@@ -78,12 +94,12 @@ pub(in crate::storage::engine) fn read(
     Ok(remains)
 }
 
-/// The content of a file, with zeros for the sectors that the drive cannot read.
+/// The content of a file.
 fn readable_bytes(file: &LogFile) -> Result<Vec<u8>, StorageError> {
     let mut bytes = vec![0; length(&**file)?];
     for (start, page) in (0..).step_by(super::PAGE_BYTES).zip(bytes.chunks_mut(super::PAGE_BYTES)) {
         match file.read(start, page) {
-            Err(redb::BackendError::Io(error)) if is_unreadable(&error) => page.fill(0),
+            Err(redb::BackendError::Io(error)) if is_unreadable(&error) => page.fill(UNREADABLE),
             result => result.map_err(broken)?,
         }
     }
@@ -91,36 +107,24 @@ fn readable_bytes(file: &LogFile) -> Result<Vec<u8>, StorageError> {
 }
 
 fn records(contents: &[Vec<u8>; 2], after: u64) -> Vec<ValidRecord> {
-    let mut found = Vec::new();
-    contents.iter().enumerate().for_each(|(file, bytes)| find_records(file, bytes, after, &mut found));
-    found.sort_by_key(|record| record.turn);
+    let mut found = record::find_all(contents, after);
     found.dedup_by_key(|record| record.turn);
     found
 }
 
-fn first_missing(found: &[ValidRecord], flushed: u64, logged: Option<u64>) -> Option<u64> {
-    let next = flushed
-        + 1
-        + (flushed + 1..).zip(found).take_while(|(turn, record)| record.turn == *turn).count() as u64;
-    (found.last().map(|record| record.turn).max(logged) >= Some(next)).then_some(next)
-}
-
-/// Corrects the record of a turn, and returns its file. It lies behind the record before it, or at the start of a file.
-fn mend(contents: &mut [Vec<u8>; 2], found: &[ValidRecord], turn: u64) -> Option<usize> {
-    let behind =
-        found.iter().filter(|record| record.turn + 1 == turn).map(|record| (record.file, record.end));
-    let is_turn = |bytes: &[u8]| decode(bytes).is_some_and(|(content, _)| u64_at(&content, 16) == turn);
-    let mut places = behind.chain([(0, 0), (1, 0)]);
-    let (file, _) = places.find(|(file, start)| {
-        let rest = contents[*file].get_mut(*start..).unwrap_or_default();
-        if rest.len() < SECTOR_BYTES || decode(rest).is_some() {
-            return false;
+/// Corrects one flipped bit in each checked sector of a turn. Returns the file of the last one.
+fn mend_checked(contents: &mut [Vec<u8>; 2], turn: u64) -> Option<usize> {
+    let mut mended = None;
+    for (file, bytes) in contents.iter_mut().enumerate() {
+        let sectors = bytes.as_chunks_mut::<SECTOR_BYTES>().0;
+        for (sector, position) in sectors.iter_mut().zip((0..).step_by(SECTOR_BYTES)) {
+            let may_belong = (u64_at(sector, sector::TURN_AT) ^ turn).count_ones() <= 1
+                && LogSector::of(sector, position) == LogSector::Broken;
+            let belongs = |sector: &[u8]| LogSector::of(sector, position).turn() == Some(turn);
+            if may_belong && flipped_bit::mend(sector, belongs) {
+                mended = Some(file);
+            }
         }
-        let stated =
-            u32::try_from(u64_at(rest, LENGTH.start)).ok().map(|length| record_bytes(length as usize));
-        let record = stated.and_then(|bytes| rest.get_mut(..bytes));
-        record.is_some_and(|record| flipped_bit::mend(record, is_turn))
-            || flipped_bit::mend_within(rest, LENGTH, is_turn)
-    })?;
-    Some(file)
+    }
+    mended
 }
