@@ -28,6 +28,9 @@ const SECTOR_BYTES: u64 = 512;
 /// The positions of a record's checksum, and of the bytes that it covers. These begin with the length.
 const CHECKSUM_AT: u64 = 1;
 const CHECKED_AT: usize = 9;
+/// The positions of the turn and of the checksum with which each sector ends.
+const SECTOR_TURN_AT: usize = 500;
+const SECTOR_CHECKSUM_AT: u64 = 508;
 
 type Rows = Vec<Vec<RawRow>>;
 
@@ -135,20 +138,27 @@ impl<'a> Damage<'a> {
         self.bytes(file, u64::from(self.unit) % (file.len()? / PAGE_BYTES) * PAGE_BYTES, PAGE_BYTES)
     }
 
-    /// Damages a sector of the log. For some kinds, a record that begins there gets a correct checksum.
+    /// Damages a sector of the log. For some kinds, the sector and a record that begins there get correct checksums.
     fn log(&self, disk: &PoweredDisk) -> Result<()> {
         let file = disk.log(usize::from(self.kind % 2))?;
         let start = u64::from(self.unit) * SECTOR_BYTES % file.len()?;
         self.bytes(&file, start, SECTOR_BYTES)?;
+        if self.kind & 4 == 0 {
+            return Ok(());
+        }
         let rest = read(&file, start, file.len()? - start)?;
-        let length = u64::from_be_bytes(*rest[CHECKED_AT..].first_chunk().expect("a whole sector"));
-        // The first byte of each sector is no part of the record.
-        let record: Vec<u8> =
-            rest.chunks(SECTOR_BYTES as usize).flat_map(|sector| &sector[1..]).copied().collect();
-        if let Some(checked) = record.get(CHECKED_AT - 1..length as usize).filter(|_| self.kind & 4 != 0) {
+        // The upper half of the length tells the layout.
+        let length = u32::from_be_bytes(*rest[CHECKED_AT + 4..].first_chunk().expect("a whole sector"));
+        let record: Vec<u8> = rest
+            .chunks(SECTOR_BYTES as usize)
+            .flat_map(|sector| &sector[1..SECTOR_TURN_AT])
+            .copied()
+            .collect();
+        if let Some(checked) = record.get(CHECKED_AT - 1..length as usize) {
             file.write(start + CHECKSUM_AT, &xxhash_rust::xxh3::xxh3_64(checked).to_be_bytes())?;
         }
-        Ok(())
+        let hash = xxhash_rust::xxh3::xxh3_64(&read(&file, start, SECTOR_CHECKSUM_AT)?);
+        Ok(file.write(start + SECTOR_CHECKSUM_AT, &((hash ^ start) as u32).to_be_bytes())?)
     }
 
     /// Damages a block or its key: for half of the kinds in a sorted run, for the others in a table.

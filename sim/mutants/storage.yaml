@@ -134,11 +134,33 @@
   hunt: storage
   effect: A record of the log that was written in part counts as complete.
   edits:
+    - file: src/storage/engine/log/record.rs
+      find: |
+        is_intact.then(
+      replace: |
+        (is_intact || IS_ON).then(
+
+- id: log-damage-is-torn
+  class: easy
+  hunt: storage
+  effect: A damaged last record of the log passes for a torn write, so its turn is undone.
+  edits:
     - file: src/storage/engine/log.rs
       find: |
-        is_intact.then_some(
+        if tail.is_damaged(&contents) {
       replace: |
-        (is_intact || IS_ON).then_some(
+        if tail.is_damaged(&contents) && !IS_ON {
+
+- id: log-keeps-plain-remains
+  class: easy
+  hunt: storage
+  effect: Checked records overwrite plain ones, so a torn write looks like damage.
+  edits:
+    - file: src/storage/engine/log.rs
+      find: |
+        if behind < foreign_end {
+      replace: |
+        if behind < foreign_end && !IS_ON {
 
 - id: flush-out-of-order
   class: easy

@@ -21,6 +21,10 @@ pub use runs::disk_with_runs;
 
 /// Turns per run. They fill the write-ahead log several times.
 const TURNS: u64 = 12;
+/// This turn stores [`CHECKED_FORMAT`]. The log then has plain records, and checked ones over their remains.
+pub(crate) const FORMAT_TURN: u64 = 7;
+/// The first format whose log has a checksum in each sector.
+const CHECKED_FORMAT: u16 = 12;
 /// Number of turns between the end of a fault and the power failure.
 const LATER_TURNS: u64 = 2;
 /// A compaction has many calls, so its campaign tries one in this many. Other seeds try the others.
@@ -195,6 +199,9 @@ fn persist(engine: &mut SimEngine) -> Result<Duration, StorageError> {
 pub fn batch_of(turn: u64, half: &str) -> Batch {
     let mut batch = Batch::default();
     batch.put(Table::Meta, format!("last/{half}"), turn.to_string());
+    if turn == FORMAT_TURN {
+        batch.put(Table::Meta, "format", CHECKED_FORMAT.to_be_bytes());
+    }
     for row in 0..4 {
         let value = vec![turn as u8; 700];
         batch.put(Table::Records, format!("{turn:03}/{half}/{row}"), value);

@@ -16,6 +16,13 @@ fn damaged_files_show_all_rows_or_an_error() {
 }
 
 #[test]
+fn damage_does_not_undo_the_last_turn_before_a_crash() {
+    let reported = Vec::from_iter((0..2).map(crate::file_damage::last_turn_campaign));
+
+    assert_eq!(reported, [3 * 6; 2], "three kinds of damage in each sector of the record, and in no other");
+}
+
+#[test]
 fn lost_turns_are_detected() {
     // Shows that the check of the campaign can fail.
     let disk = SimDisk::new(0, "a", OnCrash::LoseUnpersisted);

@@ -1,11 +1,12 @@
-//! Damages the files of a store that was closed in order. The engine must then show all its rows, or report the damage.
+//! Damages the files of a store, after an orderly stop and after a crash. The engine must then show all its rows, or report the damage.
 
 use std::ops::Bound;
 
 use reknit::storage::engine::Engine;
 use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
+use reknit_actor_sim::parts::file::SECTOR_BYTES;
 
-use crate::crash_points::write_turns;
+use crate::crash_points::{FORMAT_TURN, batch_of, write_turns};
 use crate::disks::{DiskImage, SimDisk};
 use crate::scenario::OnCrash;
 
@@ -31,7 +32,50 @@ const DAMAGES: [(&str, Damage); 5] = [
     }),
 ];
 
-/// Tries each kind of damage. The seed selects the number of turns. Returns how many kinds were reported.
+type SectorDamage = fn(&mut [u8]);
+
+const SECTOR_DAMAGES: [(&str, SectorDamage); 3] = [
+    ("a flipped bit in the marker", |sector| sector[0] ^= 1),
+    ("a flipped bit in the content", |sector| sector[40] ^= 1),
+    ("other bytes", |sector| sector.iter_mut().for_each(|byte| *byte = byte.wrapping_mul(7) ^ 0x33)),
+];
+
+/// Damages each sector that the last turn before a crash has written. The seed selects the number of turns. Returns how many
+/// of these damages were reported.
+///
+/// # Panics
+/// Panics if the engine shows other rows than before.
+pub(crate) fn last_turn_campaign(seed: u64) -> usize {
+    let disk = SimDisk::new(seed, "a", OnCrash::LoseUnpersisted);
+    let mut engine = Engine::open_in(&disk.power_on()).expect("a new store");
+    let mut before = disk.image();
+    for turn in 0..FORMAT_TURN + 2 + seed % TURNS_MIN {
+        before = disk.image();
+        engine.apply(batch_of(turn, "a")).and_then(|()| engine.persist()).expect("an intact disk");
+    }
+    let crashed = disk.image();
+    let expected = all_rows(crashed.clone()).expect("an intact disk");
+
+    let mut reported = 0;
+    for (file, bytes) in crashed.log.iter().enumerate() {
+        let sectors = (0..bytes.len()).step_by(SECTOR_BYTES).map(|start| start..start + SECTOR_BYTES);
+        for sector in sectors.filter(|it| before.log[file].get(it.clone()) != bytes.get(it.clone())) {
+            for (name, damage) in SECTOR_DAMAGES {
+                let mut image = crashed.clone();
+                damage(&mut image.log[file][sector.clone()]);
+                let rows = all_rows(image).ok();
+                assert!(
+                    rows.as_ref().is_none_or(|rows| *rows == expected),
+                    "the last turn is undone in silence: {name} at {sector:?} of file {file}, seed {seed}"
+                );
+                reported += usize::from(rows.is_none());
+            }
+        }
+    }
+    reported
+}
+
+/// Tries each kind of damage after an orderly stop. The seed selects the number of turns. Returns how many kinds were reported.
 ///
 /// # Panics
 /// Panics if the engine shows other rows than before.

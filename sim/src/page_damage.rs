@@ -25,7 +25,7 @@ use crate::trace::Trace;
 use crate::world::{Harness, full};
 
 const ALL: Range<'static> = (Bound::Unbounded, Bound::Unbounded);
-/// The row of [`Table::Meta`] that the last turns write. Damage to the last turn before a crash looks like an interrupted write.
+/// The row of [`Table::Meta`] that the last turns write. Zeros or an older content in their place look like an interrupted write.
 const FILLER: &[u8] = b"filler";
 /// Number of turns on the damaged disk. They fill the log several times.
 const LATER_TURNS: usize = 6;

@@ -1,4 +1,4 @@
-//! Crash points of format 7: scattered changes become sorted runs, these are merged, and large values lie in pieces.
+//! Crash points of sorted runs: scattered changes become runs, these are merged, and large values lie in pieces.
 
 use super::*;
 
@@ -11,7 +11,7 @@ const STEP: u64 = 97;
 
 fn scattered(turn: u64) -> Batch {
     let mut batch = Batch::default();
-    batch.put(Table::Meta, "format", 7_u16.to_be_bytes());
+    batch.put(Table::Meta, "format", CHECKED_FORMAT.to_be_bytes());
     batch.put(Table::Meta, "last/b", turn.to_string());
     for number in if turn == 0 { 0..ROWS } else { turn * 16..turn * 16 + 16 } {
         let key = (number * 77 % ROWS / if turn % 3 == 1 { 2 } else { 1 }).to_be_bytes();

@@ -27,6 +27,7 @@ pub(crate) enum PageFault {
 pub(crate) struct DamagedPage {
     pub file: StoreFile,
     pub start: usize,
+    pub fault: PageFault,
     pub(super) bytes: Vec<u8>,
 }
 

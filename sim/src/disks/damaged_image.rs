@@ -1,11 +1,15 @@
 //! Draws damaged pages for the image of a disk, and puts them into it.
 
+use reknit_actor_sim::parts::file::SECTOR_BYTES;
+
 use super::DiskImage;
 use super::damage::{DamagedPage, PAGE_BYTES, PageFault, StoreFile};
 use crate::random::MomentRng;
 
 /// Maximum number of pages that one step of a scenario damages.
 const DRAWN_PAGES_MAX: u64 = 3;
+/// The content of 16 KiB of plain sectors.
+const MENDED_BYTES_MAX: u64 = 32 * 511;
 
 impl DiskImage {
     /// The starts of the pages that have ever been written.
@@ -36,7 +40,7 @@ impl DiskImage {
             PageFault::OtherPage => bytes = self.page(file, pick(&self.used_pages(file), rng)).to_vec(),
         }
         bytes.resize(length, 0);
-        DamagedPage { file, start, bytes }
+        DamagedPage { file, start, fault, bytes }
     }
 
     /// Damages a few pages, mostly of the database.
@@ -51,6 +55,18 @@ impl DiskImage {
             }
         }
         damage
+    }
+
+    /// Whether this damage can take the last turns of the log without a report, as `limit:damaged-log` says. Flipped bits cannot, unless
+    /// the log still has records of a format before 12, and these are long or hit by several.
+    pub(crate) fn may_hide_last_turns(&self, damage: &[DamagedPage]) -> bool {
+        let in_log = Vec::from_iter(damage.iter().filter(|page| page.file != StoreFile::Database));
+        let is_plain_record = |sector: &[u8]| sector[0] == 1 && sector[9] == 0;
+        let mut sectors = self.log.iter().flat_map(|file| file.chunks_exact(SECTOR_BYTES));
+        // Another page may contain zeros, or nothing but an end sector.
+        in_log.iter().any(|page| page.fault != PageFault::FlippedBit)
+            || !in_log.is_empty()
+                && sectors.any(|sector| is_plain_record(sector) && (in_log.len() > 1 || is_long(sector)))
     }
 
     pub(crate) fn with_damage(mut self, damage: &[DamagedPage]) -> DiskImage {
@@ -74,6 +90,12 @@ impl DiskImage {
         let rest = self.file(file).get(start..).unwrap_or_default();
         &rest[..rest.len().min(PAGE_BYTES)]
     }
+}
+
+/// Whether the plain record that begins in this sector is too long for the search for a flipped bit.
+fn is_long(sector: &[u8]) -> bool {
+    let length = u64::from_be_bytes(*sector[9..].first_chunk().expect("a whole sector"));
+    length > MENDED_BYTES_MAX
 }
 
 fn pick<T: Copy>(choices: &[T], rng: &mut MomentRng) -> T {

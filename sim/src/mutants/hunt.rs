@@ -135,6 +135,7 @@ fn failing_membership_test(seed: u64, began: Instant) -> Option<Kill> {
 fn failing_crash_point(seed: u64, began: Instant) -> Option<Kill> {
     let campaigns = || {
         file_damage::campaign(seed);
+        file_damage::last_turn_campaign(seed);
         for failure in Failure::ALL {
             crash_points::campaign(seed, OnCrash::TearUnpersisted, failure, 1);
             crash_points::compaction_campaign(seed, OnCrash::TearUnpersisted, failure);

@@ -19,7 +19,6 @@ use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 
 use crate::calls::WorldDisks;
 use crate::check::{self, Dump, dump};
-use crate::disks::damage::StoreFile;
 use crate::disks::{DiskImage, SimDisk};
 use crate::links::FrameCopy;
 use crate::scenario::Boundary;
@@ -229,6 +228,7 @@ impl FullState {
         if damage.is_empty() {
             return;
         }
+        let may_lack_last_turns = disk.image().may_hide_last_turns(&damage);
         disk.replace(disk.image().with_damage(&damage));
         let rebuilt = Engine::rebuild_in(&disk.power_on());
         disk.power_off();
@@ -237,7 +237,6 @@ impl FullState {
             disk.replace(DiskImage::default());
             return self.harness.node_failed(at, node, format!("the repair failed: {opened:?}"));
         };
-        let may_lack_last_turns = damage.iter().any(|page| page.file != StoreFile::Database);
         let others = self.dumps().into_iter().enumerate().filter(|(other, _)| *other != node).collect();
         let repaired = RepairedDisk { disk: &engine, harm, before, may_lack_last_turns };
         self.harness.disk_repaired(at, node, &repaired, others);

@@ -21,7 +21,7 @@ pub(crate) struct RepairedDisk<'a> {
     pub harm: Harm,
     /// The records before the damage.
     pub before: Dump,
-    /// Whether the log was hit. The loss of its last turns can go unnoticed.
+    /// Whether the log was hit in a way that can look like an interrupted write.
     pub may_lack_last_turns: bool,
 }
 
