@@ -7,7 +7,7 @@ use bytes::Bytes;
 use super::arguments::{CommandArguments, SYNTAX_ERROR};
 use super::catalogue::{self, COMMANDS, CommandKind, CommandSpec, KeyPlaces};
 use super::glob::Glob;
-use super::reply::{RedisReply, ReplyResult, count, map, ok, simple, text};
+use super::reply::{RedisReply, ReplyError, ReplyResult, count, map, ok, simple, text};
 use super::rights::NeededRight;
 use super::shared::RedisShared;
 use crate::model::collection::CollectionKind;
@@ -15,6 +15,8 @@ use crate::model::collection::CollectionKind;
 /// Maximum number of names or patterns in one request.
 const NAMES_MAX: usize = 1024;
 const KEY_EVENTS: &str = "notify-keyspace-events";
+/// The letters that this setting can have. Redis also has `m` for missed keys and `n` for new ones, which are never sent here.
+const EVENT_CLASSES: &str = "AKEg$lshzxetd";
 
 /// Runs `COMMAND` and its subcommands.
 pub(super) fn command(arguments: &mut CommandArguments<'_>) -> ReplyResult {
@@ -108,6 +110,11 @@ fn describe_keys(keys: KeyPlaces, access: &'static str) -> ([i64; 3], Vec<RedisR
 pub(super) async fn config(shared: &Arc<RedisShared>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     match (arguments.option().unwrap_or_default().as_str(), arguments.rest()) {
         ("SET", [name, events]) if name.eq_ignore_ascii_case(KEY_EVENTS.as_bytes()) => {
+            if !events.iter().all(|letter| EVENT_CLASSES.as_bytes().contains(letter)) {
+                return Err(ReplyError(format!(
+                    "ERR {KEY_EVENTS} can have only the letters {EVENT_CLASSES}"
+                )));
+            }
             let mut letters = events.to_vec();
             letters.sort_unstable();
             letters.dedup();

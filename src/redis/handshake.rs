@@ -147,7 +147,10 @@ impl ClientIdentity {
                 Ok(ok())
             }
             // No client is ever evicted, and no use of a key is recorded.
-            ("NO-EVICT" | "NO-TOUCH", [_]) => Ok(ok()),
+            ("NO-EVICT" | "NO-TOUCH", [mode]) => match &mode.to_ascii_lowercase()[..] {
+                b"on" | b"off" => Ok(ok()),
+                _ => Err(super::arguments::SYNTAX_ERROR.into()),
+            },
             _ => Err(arguments.unknown_subcommand(&subcommand)),
         }
     }

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::arguments::CommandArguments;
 use super::clients::ClientEvent;
-use super::reply::{RedisReply, text};
+use super::reply::{ReplyResult, text};
 use super::shared::{CensusState, RedisShared};
 use crate::store::KeyCensus;
 
@@ -24,7 +24,7 @@ const CENSUS_PAUSE_FACTOR: u32 = 50;
 type InfoFields = Vec<(&'static str, String)>;
 
 /// Runs `INFO [section…]`.
-pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArguments<'_>) -> RedisReply {
+pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     let names = arguments.rest();
     let is_named = |name: &str| names.iter().any(|given| given.eq_ignore_ascii_case(name.as_bytes()));
     let is_all = names.is_empty() || ["all", "default", "everything"].into_iter().any(is_named);
@@ -36,6 +36,13 @@ pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArgum
             let _ = write!(lines, "{field}:{value}\r\n");
         }
         let counts = if name == "Keyspace" { census(shared).await } else { None };
+        // An empty section would say that there are no keys. Clients need a plain `INFO` to connect, so that must not fail.
+        if name == "Keyspace" && counts.is_none() {
+            if is_named(name) {
+                return Err("TRYAGAIN this node has not counted its keys yet".into());
+            }
+            continue;
+        }
         for (number, counts) in counts.iter().flat_map(|census| census.databases.iter().enumerate()) {
             let (keys, expiring) = (counts.keys, counts.expiring);
             if keys > 0 {
@@ -45,7 +52,7 @@ pub(super) async fn info(shared: &Arc<RedisShared>, arguments: &mut CommandArgum
         }
         sections.push(lines);
     }
-    text(sections.join("\r\n"))
+    Ok(text(sections.join("\r\n")))
 }
 
 fn fields(shared: &RedisShared, section: &str, is_ready: bool) -> InfoFields {

@@ -20,6 +20,7 @@ use crate::store::Cause;
 const ANSWER_TIMEOUT: Duration = Duration::from_secs(2);
 /// Pause after the node could not be asked for notices.
 const RETRY_PAUSE: Duration = Duration::from_millis(100);
+const NO_ANSWER: &str = "TRYAGAIN a node has not named its subscriptions within 2 s";
 const TOO_MANY: &str = "ERR these channels have more than 1 MiB of names; ask for fewer";
 
 /// `PUBLISH`. The reply counts the subscriptions on this node.
@@ -122,7 +123,7 @@ impl Drop for RelayQuestion<'_> {
     }
 }
 
-/// The numbers of subscribers on all nodes that answer.
+/// The numbers of subscribers on all nodes that are not down.
 async fn subscriptions(shared: &RedisShared, query: TopicQuery) -> Result<BTreeMap<Bytes, u64>, ReplyError> {
     let mut sums = BTreeMap::from_iter(shared.channels.lock().answer(&query));
     let (open, (sender, mut answers)) = (RelayQuestion(shared, shared.draw()), mpsc::unbounded_channel());
@@ -137,7 +138,7 @@ async fn subscriptions(shared: &RedisShared, query: TopicQuery) -> Result<BTreeM
         let counts = tokio::select! {
             biased;
             Some(counts) = answers.recv() => counts.ok_or(TOO_MANY)?,
-            () = &mut timeout => break,
+            () = &mut timeout => return Err(NO_ANSWER.into()),
         };
         for (name, count) in counts {
             let sum = sums.entry(name).or_default();

@@ -756,7 +756,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             "slowlog" => shared.slow_log.lock().command(arguments),
             "config" => describe::config(shared, arguments).await,
             "pubsub" => relay::pubsub(shared, state.client().rights, arguments).await,
-            _ => Ok(info::info(shared, arguments).await),
+            _ => info::info(shared, arguments).await,
         };
         if let (Some(subscriptions), Some(rights)) = (&state.subscriptions, &state.identity.rights) {
             subscriptions.inbox.set_rights(rights.clone());

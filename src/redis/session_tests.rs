@@ -237,3 +237,17 @@ async fn a_client_can_turn_its_replies_off() {
     assert_eq!(ask("CLIENT REPLY SKIP | BLPOP jobs 0.01 | PING").await, "+PONG");
     assert_eq!(ask("CLIENT REPLY OFF | RESET | PING").await, "+RESET +PONG");
 }
+
+#[tokio::test]
+async fn a_setting_that_would_have_no_effect_is_refused() {
+    let store = crate::api::testbed::Bed::new().state.store.clone();
+    for (line, start) in [
+        ("CLIENT NO-EVICT on", "+OK"),
+        ("CLIENT NO-TOUCH maybe", "-ERR"),
+        ("CONFIG SET notify-keyspace-events KEA", "+OK"),
+        ("CONFIG SET notify-keyspace-events Em", "-ERR"),
+    ] {
+        let reply = crate::redis::tests::ask_store(&store, line).await;
+        assert!(reply.starts_with(start), "{line}: {reply}");
+    }
+}

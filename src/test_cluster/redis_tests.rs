@@ -338,3 +338,29 @@ impl RedisRun {
         }
     }
 }
+
+#[test]
+fn subscribers_are_not_counted_without_a_node_that_should_answer() {
+    let cluster = TestCluster::new(1, 2, &config(&[]));
+    let mut client = listening(&cluster, 0).connect();
+    let mut subscriber = listening(&cluster, 1).connect();
+    cluster.run(ask_session(&mut subscriber, "SUBSCRIBE news"));
+    let mut count = || cluster.run(ask_session(&mut client, "PUBSUB NUMSUB news"));
+    assert_eq!(count(), "*2 $4 news :1");
+
+    cluster.partition([1]);
+
+    assert!(count().starts_with("-TRYAGAIN"));
+}
+
+#[test]
+fn a_count_of_keys_that_has_failed_is_not_shown_as_zero() {
+    let cluster = TestCluster::new(1, 2, &config(&[("placement", "=16x1")]));
+    cluster.settle();
+    cluster.partition([1]);
+    cluster.advance(Duration::from_secs(60));
+
+    assert!(ask(&cluster, 0, "INFO keyspace").starts_with("-TRYAGAIN"));
+    let all = ask(&cluster, 0, "INFO");
+    assert!(all.contains("# Server") && !all.contains("# Keyspace"), "{all}");
+}
