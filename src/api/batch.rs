@@ -1,8 +1,7 @@
 //! `POST /batch`: up to 1,000 operations in one request, one JSON object per line, with one outcome per line.
 //!
 //! Operations on the same key run in order. Each succeeds or fails on its own, unless the batch is atomic.
-//! A batch runs to its end even if its client disconnects, and with an `Idempotency-Key` the client can fetch
-//! the answer later.
+//! A batch runs to its end even if its client disconnects.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -10,8 +9,6 @@ use std::time::Duration;
 
 use axum::extract::{Request as HttpRequest, State};
 use axum::http::header::CONTENT_TYPE;
-use axum::http::request::Parts;
-use axum::http::{HeaderName, HeaderValue};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
 use futures_util::StreamExt;
@@ -24,19 +21,19 @@ use tokio::time::Instant;
 use uuid::Uuid;
 
 use super::collection_json::{ChangedElements, RequestedChange};
-use super::idempotency::{BatchId, BatchStart};
+use super::increment;
 use super::lines::{ExactBytes, NDJSON, VersionLine};
 use super::media;
 use super::params::{self, Params};
-use super::problem::{Code, Problem, single_header};
+use super::problem::{Code, Problem};
 use super::state::ApiState;
 use super::write::{read_ack, read_timeout};
 use super::written::WrittenVersion;
 use crate::driver::PendingReply;
 use crate::http::server::ResponseMemory;
-use crate::model::steps::{AtomicStep, StepAction, StepCondition};
-use crate::model::{Ack, Key, NamedRefusal, Request, Version};
-use crate::store::{Grant, StoreErrorKind, TTL_MAX, TokenScope, written};
+use crate::model::steps::{AtomicStep, StepAction, StepCondition, StepOutcome};
+use crate::model::{Ack, Key, NamedRefusal, Policy, Request, Version};
+use crate::store::{Grant, NumberIncrement, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written};
 
 /// Maximum number of operations in a batch.
 const OPERATIONS_MAX: usize = 1000;
@@ -49,11 +46,6 @@ const PART_OPERATIONS_MAX: usize = 512;
 const VALUES_BYTES_MAX: usize = 32 << 20;
 /// Number of reads of a batch that run at once. Each can return 1 MiB.
 const READS_MAX: usize = 8;
-/// Longest idempotency key, in bytes.
-const KEY_BYTES_MAX: usize = 128;
-
-const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
-const REPLAYED: HeaderName = HeaderName::from_static("idempotency-replayed");
 
 /// One line of a batch.
 #[derive(JsonSchema, Debug, Deserialize)]
@@ -67,6 +59,9 @@ pub struct BatchOperation {
     text: Option<String>,
     base64: Option<String>,
     content_type: Option<String>,
+    /// The number of an `add`, such as -3 or 2.5.
+    #[schemars(with = "Option<f64>")]
+    by: Option<Box<RawValue>>,
     ttl: Option<String>,
     if_match: Option<Uuid>,
     if_none_match: Option<String>,
@@ -79,6 +74,7 @@ pub enum BatchOperationName {
     Delete,
     Get,
     Change,
+    Add,
 }
 
 /// The outcome of one operation.
@@ -94,6 +90,10 @@ pub struct BatchOutcome {
     found: Option<VersionLine>,
     #[serde(flatten, skip_serializing_if = "Option::is_none")]
     changed: Option<ChangedElements>,
+    /// The value after an `add`, unless the token may not read.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schemars(with = "Option<f64>")]
+    sum: Option<Box<RawValue>>,
     #[serde(skip_serializing_if = "Option::is_none")]
     code: Option<&'static str>,
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -123,11 +123,6 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     if is_atomic && confirmations.ack != Ack::Local {
         return Err(params::bad("an atomic batch is confirmed by one node; leave out ack".into()));
     }
-    let key = single_header(&parts.headers, &IDEMPOTENCY_KEY)?.map(str::to_owned);
-    if key.as_ref().is_some_and(|key| key.is_empty() || key.len() > KEY_BYTES_MAX) {
-        let detail = format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} characters");
-        return Err(Problem::new(Code::BadHeader, detail).with_limit(KEY_BYTES_MAX as u64));
-    }
     let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
     let bytes = media::whole_body(body).await?;
     let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
@@ -138,37 +133,8 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let operations = operations?;
     let run = BatchRun { state: &state, is_atomic, confirmations, grant: &grant };
     let mut memory = state.limiter.response_memory();
-    let Some(key) = key else {
-        let answer = run.all(operations, &mut memory).await?;
-        return Ok(response(answer, false));
-    };
-    let fingerprint = fingerprint(&grant, &parts, &bytes);
-    let id = BatchId { token: grant.name().map(str::to_owned), key };
-    match state.batches.start(id, fingerprint, state.app.clock.now().mono)? {
-        BatchStart::Answered(answer) => Ok(response(answer, true)),
-        BatchStart::New(running) => {
-            let answer = run.all(operations, &mut memory).await?;
-            running.finish(&answer);
-            Ok(response(answer, false))
-        }
-    }
-}
-
-/// Identifies the request and the client's rights. After a change of the rights, the old answer could contain data
-/// that the client may no longer read.
-fn fingerprint(grant: &Grant, parts: &Parts, body: &[u8]) -> [u8; 32] {
-    let query = parts.uri.query().unwrap_or_default();
-    let mut hasher = blake3::Hasher::new();
-    hasher.update(format!("{grant:?}\n{query}\n").as_bytes()).update(body);
-    *hasher.finalize().as_bytes()
-}
-
-fn response(lines: Bytes, is_replayed: bool) -> Response {
-    let mut response = ([(CONTENT_TYPE, NDJSON)], lines).into_response();
-    if is_replayed {
-        response.headers_mut().insert(REPLAYED, HeaderValue::from_static("true"));
-    }
-    response
+    let lines = run.all(operations, &mut memory).await?;
+    Ok(([(CONTENT_TYPE, NDJSON)], lines).into_response())
 }
 
 /// Parses all lines before any is executed, so that a malformed batch changes nothing.
@@ -194,7 +160,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 }
 
 /// Splits a batch into parts that run one after the other, each with at most [`PART_OPERATIONS_MAX`] operations. Within a part,
-/// reads come first, then writes in order, then changes of collections together. An operation that could overtake an earlier
+/// reads come first, then writes in order, then increments and changes of collections together. An operation that could overtake an earlier
 /// one of its key starts a new part.
 fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
@@ -206,8 +172,8 @@ fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
         let overtakes = match key.as_ref().and_then(|key| last.get(key)) {
             None | Some(BatchOperationName::Get) => false,
             Some(BatchOperationName::Put) => operation.is_read(),
-            // The delete of a large collection takes several requests.
-            Some(BatchOperationName::Delete | BatchOperationName::Change) => true,
+            // These can take several requests.
+            Some(BatchOperationName::Delete | BatchOperationName::Change | BatchOperationName::Add) => true,
         };
         if overtakes || parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX) {
             parts.push(Vec::new());
@@ -226,6 +192,8 @@ enum BatchResult {
     Found(Box<VersionLine>),
     /// `None` if the token may not read.
     Changed(Option<ChangedElements>),
+    /// `None` if the token may not read.
+    Sum(Option<Box<RawValue>>),
 }
 
 /// A batch that is being executed.
@@ -255,12 +223,18 @@ impl BatchRun<'_> {
             let mut reads = self.reads(&part, memory).await.into_iter();
             let mut writes = self.writes(&part, permit).await.into_iter();
             let changes = part.iter().filter(|operation| operation.op == BatchOperationName::Change);
-            let mut changes = join_all(changes.map(|operation| self.change(operation))).await.into_iter();
+            let changes = join_all(changes.map(|operation| self.change(operation)));
+            let adds = part.iter().filter(|operation| operation.op == BatchOperationName::Add);
+            let (changes, sums) =
+                tokio::join!(biased; changes, join_all(adds.map(|operation| self.add(operation))));
+            let mut changes = changes.into_iter();
+            let mut sums = sums.into_iter();
             for operation in part {
                 let result = match operation.op {
                     BatchOperationName::Get => reads.next(),
                     BatchOperationName::Put | BatchOperationName::Delete => writes.next(),
                     BatchOperationName::Change => changes.next(),
+                    BatchOperationName::Add => sums.next(),
                 };
                 BatchOutcome::new(index, operation.key, result.expect("each has a result")).write(&mut lines);
                 index += 1;
@@ -275,7 +249,7 @@ impl BatchRun<'_> {
     async fn atomically(self, operations: Vec<BatchOperation>) -> Result<Bytes, Problem> {
         let step = |(index, operation)| self.step(operation).map_err(|problem| problem.of_operation(index));
         let steps = operations.iter().enumerate().map(step).collect::<Result<_, _>>()?;
-        let outcomes: Vec<Result<_, Problem>> = match self.state.store.atomic(steps).await {
+        let outcomes: Vec<Result<_, Problem>> = match self.run_steps(steps).await {
             Ok(outcomes) => outcomes.into_iter().map(Ok).collect(),
             Err(error) if error.kind() == StoreErrorKind::Unconfirmed => {
                 vec![Err(error.into()); operations.len()]
@@ -286,6 +260,7 @@ impl BatchRun<'_> {
         for (index, (operation, outcome)) in operations.into_iter().zip(outcomes).enumerate() {
             let key = &operation.key;
             let result = outcome.and_then(|outcome| match (outcome.written, outcome.values.as_slice()) {
+                (_, [version]) if operation.op == BatchOperationName::Add => Ok(self.sum(version)),
                 (Some(id), _) => Ok(BatchResult::Written(WrittenVersion::of(id), operation.status())),
                 (None, [version]) => Ok(BatchResult::Found(Box::new(VersionLine::of(version)))),
                 (None, []) => Err(Problem::new(Code::NotFound, format!("{key} has no value on this node"))),
@@ -296,17 +271,39 @@ impl BatchRun<'_> {
         Ok(lines.into())
     }
 
-    fn step(self, operation: &BatchOperation) -> Result<AtomicStep, Problem> {
-        if operation.op == BatchOperationName::Change {
-            return Err(Problem::new(Code::BadBody, "an atomic batch cannot have a `change`"));
+    /// As outside a batch, an integer can be added to a fraction.
+    async fn run_steps(self, mut steps: Vec<AtomicStep>) -> Result<Vec<StepOutcome>, StoreError> {
+        let store = &self.state.store;
+        match store.atomic(steps.clone()).await {
+            Err(error) if increment::meets_fraction(&error) => {}
+            result => return result,
         }
-        let action = match operation.is_read() {
-            true => self
-                .grant
-                .check(TokenScope::Read)
-                .and(operation.check_has_no_value())
-                .map(|()| StepAction::Read)?,
-            false => match self.request(operation)? {
+        for step in steps.iter_mut().filter(|step| store.policy(&step.key) != Policy::Counter) {
+            if let StepAction::Add(delta) = step.action {
+                step.action = StepAction::AddDecimal(delta.into());
+            }
+        }
+        store.atomic(steps).await
+    }
+
+    fn step(self, operation: &BatchOperation) -> Result<AtomicStep, Problem> {
+        let action = match operation.op {
+            BatchOperationName::Change => {
+                return Err(Problem::new(Code::BadBody, "an atomic batch cannot have a `change`"));
+            }
+            BatchOperationName::Add if operation.ttl.is_some() => {
+                return Err(Problem::new(Code::BadBody, "an `add` in an atomic batch cannot have a `ttl`"));
+            }
+            BatchOperationName::Add => match self.increment(operation)? {
+                NumberIncrement::Integer(delta) => StepAction::Add(delta),
+                NumberIncrement::Decimal(delta) => StepAction::AddDecimal(delta),
+            },
+            BatchOperationName::Get => {
+                self.grant.check(TokenScope::Read)?;
+                operation.check_has_no_value()?;
+                StepAction::Read
+            }
+            BatchOperationName::Put | BatchOperationName::Delete => match self.request(operation)? {
                 Request::Put { value, content_type, ttl, .. } => StepAction::Put { value, content_type, ttl },
                 _ => StepAction::Delete,
             },
@@ -332,8 +329,23 @@ impl BatchRun<'_> {
         let key = self.key(operation)?;
         self.grant.check(TokenScope::Read)?;
         operation.check_has_no_value()?;
-        let missing = || Problem::new(Code::NotFound, format!("{key} has no value on this node"));
-        self.state.store.read_single(&key).await?.ok_or_else(missing)
+        let condition = operation.condition()?;
+        let version = self.state.store.read_single(&key).await?;
+        let tag = version.as_ref().map(Version::uuid);
+        let holds = match condition {
+            StepCondition::None => true,
+            StepCondition::Absent => tag.is_none(),
+            StepCondition::Matches(uuid) => tag == Some(uuid),
+            StepCondition::Differs(uuid) => tag != Some(uuid),
+        };
+        let state = || match tag {
+            Some(tag) => format!("{key} has version \"{tag}\" on this node"),
+            None => format!("{key} has no value on this node"),
+        };
+        if !holds {
+            return Err(Problem::new(Code::ConditionFailed, state()));
+        }
+        version.ok_or_else(|| Problem::new(Code::NotFound, state()))
     }
 
     /// Gives all writes to the node before it waits for one. They need no future and no timer each.
@@ -344,7 +356,9 @@ impl BatchRun<'_> {
     ) -> Vec<Result<BatchResult, Problem>> {
         let (store, Confirmations { ack, timeout }) = (&self.state.store, self.confirmations);
         let mut started: Vec<(Result<PendingReply, Problem>, _)> = Vec::with_capacity(part.len());
-        for operation in part.iter().filter(|it| !it.is_read() && it.op != BatchOperationName::Change) {
+        for operation in
+            part.iter().filter(|it| matches!(it.op, BatchOperationName::Put | BatchOperationName::Delete))
+        {
             let reply = async { Ok(store.start(self.request(operation)?).await?) };
             started.push((reply.await, operation));
         }
@@ -370,14 +384,41 @@ impl BatchRun<'_> {
 
     async fn change(self, operation: &BatchOperation) -> Result<BatchResult, Problem> {
         let (key, bad) = (self.key(operation)?, |detail: String| Problem::new(Code::BadBody, detail));
-        let is_plain = [&operation.text, &operation.base64, &operation.content_type] == [&None; 3]
-            && (operation.condition()?, self.confirmations.ack) == (StepCondition::None, Ack::Local);
+        let is_plain = operation.by.is_none() && self.is_plain(operation)?;
         let text = "a change needs `value` and can have `ttl`, but no other field and no ack";
         let value = operation.value.as_ref().filter(|_| is_plain).ok_or_else(|| bad(text.into()))?;
         let change =
             RequestedChange::parse(value.get(), params::lifetime(operation.ttl.as_deref())?).map_err(bad)?;
         let outcome = self.state.store.change_collection(&key, change).await?;
         Ok(BatchResult::Changed(self.grant.allow(TokenScope::Read).ok().map(|()| outcome.into())))
+    }
+
+    async fn add(self, operation: &BatchOperation) -> Result<BatchResult, Problem> {
+        let key = self.key(operation)?;
+        let delta = self.increment(operation)?;
+        let lifetime = params::lifetime(operation.ttl.as_deref())?;
+        Ok(self.sum(&increment::add(&self.state.store, key, delta, lifetime).await?))
+    }
+
+    fn increment(self, operation: &BatchOperation) -> Result<NumberIncrement, Problem> {
+        let bad = |detail: String| Problem::new(Code::BadBody, detail);
+        let is_plain = operation.value.is_none() && self.is_plain(operation)?;
+        let text = "an add needs `by` and can have `ttl`, but no other field and no ack";
+        let number = operation.by.as_ref().filter(|_| is_plain).ok_or_else(|| bad(text.into()))?;
+        increment::parse("by", number.get()).map_err(bad)
+    }
+
+    fn sum(self, version: &Version) -> BatchResult {
+        let may_read = self.grant.allow(TokenScope::Read).is_ok();
+        BatchResult::Sum(serde_json::from_slice(&version.value).ok().filter(|_| may_read))
+    }
+
+    /// Whether an operation has none of the options that increments and changes of collections lack.
+    fn is_plain(self, operation: &BatchOperation) -> Result<bool, Problem> {
+        let has_bytes = [&operation.text, &operation.base64, &operation.content_type] != [&None; 3];
+        Ok(!has_bytes
+            && operation.condition()? == StepCondition::None
+            && self.confirmations.ack == Ack::Local)
     }
 
     fn key(self, operation: &BatchOperation) -> Result<Key, Problem> {
@@ -389,6 +430,7 @@ impl BatchRun<'_> {
     /// The request for a put or a delete.
     fn request(self, operation: &BatchOperation) -> Result<Request, Problem> {
         let (key, Confirmations { ack, timeout }) = (self.key(operation)?, self.confirmations);
+        operation.check_has_no_number()?;
         if operation.op == BatchOperationName::Delete {
             operation.check_has_no_value()?;
             return Ok(Request::Delete { key, condition: operation.condition()?.into(), ack, timeout });
@@ -432,6 +474,7 @@ impl BatchOutcome {
             written: None,
             found: None,
             changed: None,
+            sum: None,
             code: None,
             detail: None,
             retryable: None,
@@ -442,6 +485,7 @@ impl BatchOutcome {
             }
             Ok(BatchResult::Found(version)) => BatchOutcome { found: Some(*version), ..success },
             Ok(BatchResult::Changed(changed)) => BatchOutcome { changed, ..success },
+            Ok(BatchResult::Sum(sum)) => BatchOutcome { sum, ..success },
             Err(problem) => BatchOutcome {
                 status: problem.code().status().as_u16(),
                 code: Some(problem.code().name()),
@@ -480,6 +524,13 @@ impl BatchOperation {
         Ok((bytes.into(), content_type))
     }
 
+    fn check_has_no_number(&self) -> Result<(), Problem> {
+        match self.by {
+            Some(_) => Err(Problem::new(Code::BadBody, "`by` belongs to an add only")),
+            None => Ok(()),
+        }
+    }
+
     fn check_has_no_value(&self) -> Result<(), Problem> {
         let has_value = self.value.is_some()
             || self.text.is_some()
@@ -487,7 +538,7 @@ impl BatchOperation {
             || self.content_type.is_some()
             || self.ttl.is_some();
         if !has_value {
-            return Ok(());
+            return self.check_has_no_number();
         }
         let detail = "`value`, `text`, `base64`, `content_type` and `ttl` belong to a put only";
         Err(Problem::new(Code::BadBody, detail))

@@ -74,8 +74,6 @@ async fn the_size_of_a_batch_is_bounded() {
     assert_eq!(lines(&most).len(), OPERATIONS_MAX);
     let more = bed.send("POST /batch", &[], line.repeat(OPERATIONS_MAX + 1)).await;
     assert_eq!(more.problem(), problem(413, "value-too-large"));
-    let long = send(&bed, &"n".repeat(KEY_BYTES_MAX + 1), line).await;
-    assert_eq!(long.problem(), problem(400, "bad-header"));
 }
 
 #[tokio::test]
@@ -218,4 +216,62 @@ async fn an_atomic_batch_writes_all_keys_or_none() {
     assert_eq!(bed.send("POST /batch?atomic=true", &[], invalid).await.problem(), (400, "bad-key".into()));
     assert_eq!(bed.send("POST /batch?atomic=true&ack=2", &[], lines).await.status, 400);
     assert_eq!(bed.ask("GET /kv/b").await.text(), "3");
+}
+
+#[tokio::test]
+async fn increments_run_in_order_with_the_other_operations_of_their_key() {
+    let bed = Bed::new();
+    let body = r#"
+        {"op":"put","key":"n","value":10}
+        {"op":"add","key":"n","by":-3}
+        {"op":"add","key":"n","by":0.5,"ttl":"1h"}
+        {"op":"add","key":"n","by":1}
+        {"op":"get","key":"n"}
+        {"op":"add","key":"n","value":1}
+        {"op":"add","key":"n","by":1,"if_none_match":"*"}
+        {"op":"put","key":"n","value":1,"by":1}
+    "#;
+
+    let outcomes = lines(&bed.send("POST /batch", &[], body).await);
+
+    assert_eq!(Vec::from_iter(outcomes[1..4].iter().map(|it| it["sum"].to_string())), ["7", "7.5", "8.5"]);
+    assert!(outcomes[4]["expires_at"].is_u64(), "{outcomes:?}");
+    assert!(outcomes[5..].iter().all(|outcome| outcome["status"] == 400), "{outcomes:?}");
+    assert_eq!(bed.ask("GET /kv/n").await.text(), "8.5");
+}
+
+#[tokio::test]
+async fn a_receipt_in_an_atomic_batch_lets_its_increments_count_once() {
+    let bed = Bed::new();
+    bed.put("stock", "10").await;
+    bed.put("cash", "0.5").await;
+    let sale = r#"
+        {"op":"put","key":"sales/1","value":true,"if_none_match":"*"}
+        {"op":"add","key":"stock","by":-1}
+        {"op":"add","key":"cash","by":20}
+    "#;
+
+    let outcomes = lines(&bed.send("POST /batch?atomic=true", &[], sale).await);
+    let again = bed.send("POST /batch?atomic=true", &[], sale).await;
+
+    assert_eq!([outcomes[1]["sum"].to_string(), outcomes[2]["sum"].to_string()], ["9", "20.5"]);
+    assert_eq!(again.problem(), problem(412, "condition-failed"));
+    assert_eq!(bed.ask("GET /kv/stock").await.text(), "9");
+}
+
+#[tokio::test]
+async fn a_get_checks_its_condition_in_any_batch() {
+    let bed = Bed::new();
+    let own = bed.put("a", "1").await.json()["uuid"].to_string();
+    let other = bed.put("b", "1").await.json()["uuid"].to_string();
+    for (condition, status) in [
+        (format!(r#""if_match":{own}"#), 200),
+        (format!(r#""if_match":{other}"#), 412),
+        (format!(r#""if_none_match":{own}"#), 412),
+        (format!(r#""if_none_match":{other}"#), 200),
+        (r#""if_none_match":"*""#.to_owned(), 412),
+    ] {
+        let answer = bed.send("POST /batch", &[], format!(r#"{{"op":"get","key":"a",{condition}}}"#)).await;
+        assert_eq!(lines(&answer)[0]["status"], status, "{condition}");
+    }
 }

@@ -44,10 +44,11 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
     let (parts, _) = request.into_parts();
     let params = Params::parse(parts.uri.query(), &["since", "prefix", "wait", "limit", "collections"])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
-    let since = match single_header(&parts.headers, &LAST_EVENT_ID)? {
+    let since = match single_header(&parts.headers, &LAST_EVENT_ID)?.filter(|id| !id.is_empty()) {
         Some(id) => Some(id),
         None => params.text("since")?,
     };
+    let wait = params.duration("wait", WAIT_MAX)?.unwrap_or_default();
     let is_stream = accepts(&parts.headers, EVENT_STREAM);
     let bytes_max = if is_stream { SMALL_STEP.bytes_max } else { BYTES_MAX };
     let bounds = StepBounds { keys_max: params::limit(&params, KEYS_MAX, KEYS_MAX)?, bytes_max };
@@ -65,7 +66,7 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         watch.state.store.check_filled(&prefix)?;
         Ok(watch.stream())
     } else {
-        watch.poll(params.duration("wait", WAIT_MAX)?.unwrap_or_default()).await
+        watch.poll(wait).await
     }
 }
 

@@ -105,7 +105,11 @@ struct ElementFields {
 
 /// Any bytes: a string if they are UTF-8.
 #[derive(JsonSchema, Serialize, Deserialize)]
-#[serde(untagged, expecting = r#"a name or a value must be a string, or {"base64":"…"}"#)]
+#[serde(
+    untagged,
+    deny_unknown_fields,
+    expecting = r#"a name or a value must be a string, or {"base64":"…"}"#
+)]
 enum JsonBytes {
     Text(String),
     Binary { base64: String },

@@ -4,7 +4,6 @@ use std::sync::Arc;
 
 use axum::extract::{Request as HttpRequest, State};
 use axum::http::StatusCode;
-use axum::http::header::{IF_MATCH, IF_NONE_MATCH};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -55,9 +54,6 @@ pub async fn change(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let key = key(&request)?;
     let (parts, body) = request.into_parts();
     let lifetime = params::lifetime(Params::parse(parts.uri.query(), &["ttl"])?.text("ttl")?)?;
-    if parts.headers.contains_key(IF_MATCH) || parts.headers.contains_key(IF_NONE_MATCH) {
-        return Err(Problem::new(Code::BadHeader, "a change of a collection cannot have a condition"));
-    }
     let (body, bad) = (media::whole_body(body).await?, |detail: String| Problem::new(Code::BadBody, detail));
     let text = crate::text::decode(&body).map_err(|error| bad(error.to_string()))?;
     let change = RequestedChange::parse(&text, lifetime).map_err(bad)?;

@@ -14,6 +14,7 @@ use base64::engine::general_purpose::STANDARD;
 use serde::Serialize;
 
 use super::consul_index::{IndexBuilder, dead_index, modify_index};
+use super::consul_params::{ConsulParams, DATACENTER};
 use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
@@ -27,20 +28,9 @@ use crate::store::{
 const INDEX: HeaderName = HeaderName::from_static("x-consul-index");
 const LAST_CONTACT: HeaderName = HeaderName::from_static("x-consul-lastcontact");
 const KNOWN_LEADER: HeaderName = HeaderName::from_static("x-consul-knownleader");
-/// The parameters that have an effect. All others are ignored, as Consul does.
-const PARAMETERS: [&str; 11] = [
-    "raw",
-    "keys",
-    "recurse",
-    "separator",
-    "seperator",
-    "index",
-    "wait",
-    "cas",
-    "flags",
-    "acquire",
-    "release",
-];
+const READ_PARAMETERS: &[&str] = &["raw", "keys", "recurse", "separator", "seperator", "index"];
+const PUT_PARAMETERS: &[&str] = &["cas", "flags", "acquire", "release"];
+const DELETE_PARAMETERS: &[&str] = &["cas", "recurse"];
 /// Default and maximum time for which a request with an index waits.
 const WAIT: Duration = Duration::from_secs(300);
 const WAIT_MAX: Duration = Duration::from_secs(600);
@@ -92,8 +82,8 @@ impl Serialize for ConsulEntries {
 /// The values that a request reads.
 struct SelectedValues {
     values: Vec<(Key, Version)>,
-    /// The keys, if the request wants no values.
-    keys: Vec<Key>,
+    /// The keys and folders, if the request wants no values.
+    names: Vec<Vec<u8>>,
     held: HeldBytes,
     index: IndexBuilder,
 }
@@ -102,7 +92,9 @@ struct SelectedValues {
 #[derive(Clone)]
 struct ConsulRead {
     selection: KeySelection,
-    is_keys: bool,
+    /// Set if the request wants no values. Keys that contain it after the prefix become one folder, unless it is empty.
+    separator: Option<Vec<u8>>,
+    is_raw: bool,
 }
 
 /// Whether a request waits for a change.
@@ -116,10 +108,14 @@ pub fn is_blocking(request: &HttpRequest) -> bool {
 /// `GET`, `PUT` and `DELETE /v1/kv/{key}`
 pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    let params = consul_params(&parts)?;
-    let has = |name| params.bytes(name).is_some();
-    let is_keys = parts.method.is_safe() && has("keys");
-    let is_prefix = is_keys || parts.method != Method::PUT && has("recurse");
+    let own = match parts.method {
+        Method::PUT => PUT_PARAMETERS,
+        Method::DELETE => DELETE_PARAMETERS,
+        _ => READ_PARAMETERS,
+    };
+    let params = ConsulParams::read(&parts, own)?;
+    let has = |name| params.all.bytes(name).is_some();
+    let is_prefix = params.switch("keys")? | params.switch("recurse")?;
     let path = parts.uri.path().strip_prefix("/v1/kv/").unwrap_or_default();
     let start = key::decode(path)?;
     // One slash before a key is optional, as under `/kv/`.
@@ -128,14 +124,20 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
         let end = if path.ends_with('/') { "/" } else { "" };
         return Ok(redirect(&format!("/{}{end}", segments.join("/")), parts.uri.query()));
     }
+    let plain = if is_prefix { &start[..] } else { start.strip_prefix(b"/").unwrap_or(&start[..]) };
+    let selection = KeySelection { start: plain.to_vec(), is_prefix };
+    // Any other write does not depend on what the node has.
+    if params.is_consistent && (parts.method.is_safe() || is_prefix || has("cas")) {
+        state.store.refresh(&selection).await?;
+    }
     match parts.method {
         Method::PUT if has("acquire") || has("release") => {
             Err(params::bad("sessions and locks need a leader, which this store does not have".into()))
         }
         Method::PUT => {
             let (key, value) = (Key::new(start)?, media::whole_body(body).await?);
-            let content_type = media_type(number(&params, "flags")?.unwrap_or(0));
-            let condition = match number(&params, "cas")? {
+            let content_type = media_type(params.number("flags")?.unwrap_or(0));
+            let condition = match params.number("cas")? {
                 None if state.store.unchanged(&key, &value, &content_type).await.is_some() => {
                     return Ok(json(&true));
                 }
@@ -150,14 +152,9 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
             Err(params::bad("use only one of recurse and cas".into()))
         }
         Method::DELETE if is_prefix => has_held(state.store.delete_all(&start).await),
-        Method::DELETE => delete(&state.store, Key::new(start)?, number(&params, "cas")?).await,
+        Method::DELETE => delete(&state.store, Key::new(start)?, params.number("cas")?).await,
         _ if start.is_empty() && !is_prefix => Err(crate::model::KeyError::Empty.into()),
-        _ => {
-            let start = if is_prefix { start } else { start.strip_prefix(b"/").unwrap_or(&start).to_vec() };
-            state
-                .consul_read(ConsulRead { selection: KeySelection { start, is_prefix }, is_keys }, &params)
-                .await
-        }
+        _ => state.consul_read(ConsulRead::new(selection, &params)?, &params).await,
     }
 }
 
@@ -209,30 +206,19 @@ fn has_held<T>(result: Result<T, StoreError>) -> Result<Response, Problem> {
     }
 }
 
-/// `GET /v1/status/leader`: clients only check that there is one.
-pub async fn leader(State(state): State<Arc<ApiState>>) -> Response {
-    json(&format!("{}:8300", state.app.info.id))
+/// `GET /v1/status/leader`: clients only check that there is one. Each node takes writes, so it names itself.
+pub async fn leader(State(state): State<Arc<ApiState>>, parts: Parts) -> Result<Response, Problem> {
+    ConsulParams::read(&parts, &[])?;
+    Ok(json(&format!("{}:8300", state.app.info.id)))
 }
 
 /// `GET /v1/agent/self`: `consul watch` reads the name of the node here.
-pub async fn agent(State(state): State<Arc<ApiState>>) -> Response {
+pub async fn agent(State(state): State<Arc<ApiState>>, parts: Parts) -> Result<Response, Problem> {
+    ConsulParams::read(&parts, &[])?;
     let info = &state.app.info;
-    json(
-        &serde_json::json!({ "Config": { "NodeName": info.id, "Datacenter": "dc1", "Version": info.version } }),
-    )
-}
-
-/// The known parameters. Of a repeated one, the first counts.
-fn consul_params(parts: &Parts) -> Result<Params, Problem> {
-    let pairs = parts.uri.query().unwrap_or_default().split('&');
-    let first = |name: &&str| pairs.clone().find(|pair| pair.split('=').next() == Some(name));
-    let known: Vec<&str> = PARAMETERS.iter().filter_map(first).filter(|pair| *pair != "index=").collect();
-    Params::parse(Some(&known.join("&")), &PARAMETERS)
-}
-
-fn number(params: &Params, name: &str) -> Result<Option<u64>, Problem> {
-    let Some(text) = params.text(name)? else { return Ok(None) };
-    text.parse().map(Some).map_err(|_| params::bad(format!("{name}={text} must be a number")))
+    Ok(json(
+        &serde_json::json!({ "Config": { "NodeName": info.id, "Datacenter": DATACENTER, "Version": info.version } }),
+    ))
 }
 
 /// The time for which a request with an index waits. As in Consul, zero means the default, and a longer time than the
@@ -245,9 +231,10 @@ fn wait(params: &Params) -> Result<Duration, Problem> {
 }
 
 impl ApiState {
-    async fn consul_read(&self, read: ConsulRead, params: &Params) -> Result<Response, Problem> {
-        let (known, wait) = (number(params, "index")?.unwrap_or(0), wait(params)?);
-        let (SelectedValues { mut values, keys, held, .. }, index) = match known {
+    async fn consul_read(&self, read: ConsulRead, params: &ConsulParams) -> Result<Response, Problem> {
+        let known = params.number("index")?.unwrap_or(0);
+        let wait = wait(&params.all)?;
+        let (SelectedValues { mut values, names, held, .. }, index) = match known {
             0 => read.values(&self.store).await?,
             _ => {
                 let stopping =
@@ -256,35 +243,57 @@ impl ApiState {
                 self.app.shutdown.run_until_cancelled(changed).await.ok_or_else(stopping)??
             }
         };
-        let KeySelection { start, is_prefix } = &read.selection;
-        let mut response = if read.is_keys && (!keys.is_empty() || start.is_empty()) {
-            let separator = params.bytes("separator").or(params.bytes("seperator"));
-            json(&grouped(start, separator.unwrap_or_default(), &keys))
-        } else if values.is_empty() {
-            StatusCode::NOT_FOUND.into_response()
-        } else if params.bytes("raw").is_some() && !is_prefix {
-            let (_, version) = values.remove(0);
-            self.value_response(version.uuid(), version, false, Default::default())
-        } else {
-            let format = move || json(&ConsulEntries(values));
-            match held.bytes() > UNCOUNTED_BYTES_MAX {
-                true => self.store.blocking(move |_| Ok(format())).await?,
-                false => format(),
-            }
-        };
+        let mut response =
+            if read.separator.is_some() && (!names.is_empty() || read.selection.start.is_empty()) {
+                json(&Vec::from_iter(names.iter().map(|name| String::from_utf8_lossy(name))))
+            } else if values.is_empty() {
+                StatusCode::NOT_FOUND.into_response()
+            } else if read.is_raw {
+                let (_, version) = values.remove(0);
+                self.value_response(version.uuid(), version, false, Default::default())
+            } else {
+                let format = move || json(&ConsulEntries(values));
+                match held.bytes() > UNCOUNTED_BYTES_MAX {
+                    true => self.store.blocking(move |_| Ok(format())).await?,
+                    false => format(),
+                }
+            };
         response.headers_mut().insert(INDEX, HeaderValue::from(index));
-        Ok(with_leader_headers(response))
+        Ok(with_leader_headers(&self.store, response))
     }
 }
 
-/// Adds the headers that clients of Consul require of a read.
-pub fn with_leader_headers(mut response: Response) -> Response {
-    response.headers_mut().insert(LAST_CONTACT, HeaderValue::from_static("0"));
-    response.headers_mut().insert(KNOWN_LEADER, HeaderValue::from_static("true"));
+/// Adds the headers that clients of Consul require of a read. A server of Consul knows a leader while it reaches a majority,
+/// and clients judge by these headers how stale an answer can be.
+pub fn with_leader_headers(store: &Store, mut response: Response) -> Response {
+    // The write of a transaction is stored already, so an error must not fail the request.
+    let cut_off_for = store.cut_off_for().unwrap_or(Some(Duration::ZERO));
+    let millis = u64::try_from(cut_off_for.unwrap_or_default().as_millis()).unwrap_or(u64::MAX);
+    let has_majority = if cut_off_for.is_none() { "true" } else { "false" };
+    response.headers_mut().insert(LAST_CONTACT, HeaderValue::from(millis));
+    response.headers_mut().insert(KNOWN_LEADER, HeaderValue::from_static(has_majority));
     response
 }
 
 impl ConsulRead {
+    fn new(selection: KeySelection, params: &ConsulParams) -> Result<ConsulRead, Problem> {
+        let is_keys = params.switch("keys")?;
+        let is_raw = params.switch("raw")?;
+        if is_raw && selection.is_prefix {
+            return Err(params::bad("raw returns one value; leave out keys and recurse".into()));
+        }
+        let separator = match (params.all.bytes("separator"), params.all.bytes("seperator")) {
+            (Some(one), Some(other)) if one != other => {
+                return Err(params::bad("separator is repeated".into()));
+            }
+            (one, other) => one.or(other).unwrap_or_default(),
+        };
+        if !is_keys && !separator.is_empty() {
+            return Err(params::bad("separator requires keys".into()));
+        }
+        Ok(ConsulRead { selection, separator: is_keys.then(|| separator.to_vec()), is_raw })
+    }
+
     /// The live values, and their index.
     async fn values(&self, store: &Store) -> Result<(SelectedValues, u64), StoreError> {
         let (mut found, mut seen) = self.select(store).await?;
@@ -299,16 +308,17 @@ impl ConsulRead {
     }
 
     async fn select(&self, store: &Store) -> Result<(SelectedValues, DotSet), StoreError> {
-        let (KeySelection { start, is_prefix }, is_keys) = (&self.selection, self.is_keys);
+        let KeySelection { start, is_prefix } = &self.selection;
         if *is_prefix {
             let seen = store.seen_below(start).await?;
+            let read = self.clone();
             let add = move |found: &mut SelectedValues, row: KeyRow| match past_collection(&row) {
                 Some(visit) => Ok(visit),
-                None => found.add(row, is_keys).map(|()| Visit::default()),
+                None => found.add_to_tree(row, &read).map(|()| Visit::default()),
             };
             if let Some(dead) = dead_below(store, start).await? {
                 let span = KeySpan::prefix(start).passing_dead();
-                let mut found = store.scan_all(span, SelectedValues::new(store), add).await?;
+                let mut found = store.scan_all(span, SelectedValues::new(store), add.clone()).await?;
                 // The scan may have passed over a key that has died meanwhile.
                 if dead_below(store, start).await? == Some(dead) {
                     found.index.add_dead(dead, store.millis()?);
@@ -325,9 +335,9 @@ impl ConsulRead {
         if let Ok(key) = exact_key(start) {
             let row = store.row(&key).await?;
             if row.policy.is_history() {
-                found = store.heavy(move |_| found.add(row, false).map(|()| found)).await?;
+                found = store.heavy(move |_| found.add(row).map(|()| found)).await?;
             } else {
-                found.add(row, false)?;
+                found.add(row)?;
             }
         }
         Ok((found, DotSet::default()))
@@ -376,36 +386,42 @@ async fn dead_below(store: &Store, prefix: &[u8]) -> Result<Option<DeadVersions>
 impl SelectedValues {
     fn new(store: &Store) -> SelectedValues {
         let held = store.byte_budget().hold();
-        SelectedValues { values: Vec::new(), keys: Vec::new(), held, index: IndexBuilder::default() }
+        SelectedValues { values: Vec::new(), names: Vec::new(), held, index: IndexBuilder::default() }
     }
 
-    fn add(&mut self, row: KeyRow, is_keys: bool) -> Result<(), StoreError> {
+    /// The keys within a folder count for the index, but take no memory.
+    fn add_to_tree(&mut self, row: KeyRow, read: &ConsulRead) -> Result<(), StoreError> {
+        let Some(separator) = &read.separator else { return self.add(row) };
         self.index.add(&row);
-        let (key_bytes, mut bytes) = (row.key.as_bytes().len() + 64, self.held.bytes());
-        if is_keys && row.exists() {
-            bytes += key_bytes;
-            self.keys.push(row.key);
-        } else if let Some(version) = row.check().map(|()| row.shown())? {
-            bytes += key_bytes + version.value.len();
+        let folder = group_of(row.key.as_bytes(), &read.selection.start, separator);
+        let name = folder.unwrap_or_else(|| row.key.as_bytes().to_vec());
+        if !row.exists() || self.names.last() == Some(&name) {
+            return Ok(());
+        }
+        self.hold(name.len())?;
+        self.names.push(name);
+        Ok(())
+    }
+
+    fn add(&mut self, row: KeyRow) -> Result<(), StoreError> {
+        self.index.add(&row);
+        row.check()?;
+        if let Some(version) = row.shown() {
+            self.hold(row.key.as_bytes().len() + version.value.len())?;
             self.values.push((row.key, version));
         }
+        Ok(())
+    }
+
+    /// Takes the memory for a further entry with a key and a value of this size.
+    fn hold(&mut self, entry_bytes: usize) -> Result<(), StoreError> {
+        let bytes = self.held.bytes() + entry_bytes + 64;
         if bytes > RESPONSE_BYTES_MAX {
             let text = "the response would have more than 32 MiB; use a longer prefix";
             return Err(StoreError::new(Cause::TooLarge(RESPONSE_BYTES_MAX), text));
         }
         if self.held.try_resize(bytes) { Ok(()) } else { Err(self.held.budget().refusal()) }
     }
-}
-
-/// The keys of a listing, each up to the first separator after the prefix.
-fn grouped(prefix: &[u8], separator: &[u8], keys: &[Key]) -> Vec<String> {
-    let name = |key: &Key| {
-        let group = group_of(key.as_bytes(), prefix, separator);
-        String::from_utf8_lossy(group.as_deref().unwrap_or(key.as_bytes())).into_owned()
-    };
-    let mut names: Vec<String> = keys.iter().map(name).collect();
-    names.dedup();
-    names
 }
 
 #[cfg(test)]

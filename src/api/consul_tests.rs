@@ -78,7 +78,13 @@ async fn a_client_waits_for_the_next_change_of_its_keys() {
 async fn only_recurse_without_cas_deletes_a_tree() {
     let bed = Bed::new();
     bed.put("app/a", "1").await;
-    for (target, status) in [("app?keys", 200), ("?keys", 400), ("", 400), ("app/?recurse&cas=1", 400)] {
+    for (target, status) in [
+        ("app?keys", 400),
+        ("app?recurse=false", 200),
+        ("?keys", 400),
+        ("", 400),
+        ("app/?recurse&cas=1", 400),
+    ] {
         assert_eq!(bed.ask(&format!("DELETE /v1/kv/{target}")).await.status, status, "{target}");
         assert_eq!(bed.ask("GET /kv/app/a").await.text(), "1", "{target}");
     }
@@ -156,7 +162,7 @@ async fn waiting_clients_take_no_request_slots_and_wake_when_a_value_expires() {
 async fn paths_with_repeated_slashes_are_redirected() {
     let bed = Bed::new();
     for (path, plain) in
-        [("", "/"), ("//?recurse", "/?recurse"), ("/a//b", "/a/b"), ("/a//?keys", "/a/?keys")]
+        [("", "/"), ("//?recurse", "/?recurse"), ("/a//b", "/a/b"), ("/a//?recurse", "/a/?recurse")]
     {
         let answer = bed.ask(&format!("DELETE /v1/kv{path}")).await;
         assert_eq!((answer.status.as_u16(), answer.header("location")), (301, &*format!("/v1/kv{plain}")));
@@ -184,4 +190,58 @@ async fn a_tree_behind_deleted_keys_has_the_index_of_all_its_rows() {
             all.index(&store.seen_below(b"t/").await.unwrap()).to_string()
         );
     }
+}
+
+#[tokio::test]
+async fn a_request_for_other_data_or_with_an_option_without_effect_is_refused() {
+    let bed = Bed::new();
+    bed.put("app/a", "1").await;
+    let txn = r#"[{"KV":{"Verb":"delete","Key":"app/a"}}]"#;
+    let requests = [
+        ("GET /v1/kv/app/a?raw", ""),
+        ("PUT /v1/kv/app/a?flags=1", "2"),
+        ("DELETE /v1/kv/app/?recurse", ""),
+        ("PUT /v1/txn?pretty", txn),
+        ("GET /v1/status/leader?pretty", ""),
+    ];
+    for (line, body) in requests {
+        for query in
+            "dc=eu datacenter=eu dc=dc1&dc=eu ns=a partition=a peer=a ttl=1h stale&consistent".split(' ')
+        {
+            assert_eq!(bed.send(&format!("{line}&{query}"), &[], body).await.status, 400, "{line}&{query}");
+        }
+        for header in ["x-consul-namespace", "x-consul-partition"] {
+            assert_eq!(bed.send(line, &[(header, "team")], body).await.status, 400, "{line} {header}");
+        }
+    }
+    for line in [
+        "PUT /v1/kv/app/a?index=5",
+        "PUT /v1/kv/app/a?flags=1&flags=2",
+        "GET /v1/kv/app/?recurse&raw",
+        "GET /v1/kv/app/?recurse&separator=/",
+        "GET /v1/kv/app/a?cas=1",
+    ] {
+        assert_eq!(bed.ask(line).await.status, 400, "{line}");
+    }
+    assert_eq!(bed.ask("GET /kv/app/a").await.text(), "1");
+    for (line, body) in requests {
+        for query in ["dc=dc1&dc=dc1&ns=&partition=default&wait=15000ms&stale=", "consistent=True&token="] {
+            assert_eq!(bed.send(&format!("{line}&{query}"), &[], body).await.status, 200, "{line}&{query}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn the_keys_within_folders_take_no_memory() {
+    use super::{ConsulRead, KeySelection};
+    let bed = Bed::new();
+    let keys = Vec::from_iter((0..200).map(|number| format!("t/{}/{number}", number % 2)));
+    crate::redis::tests::ask_store(&bed.state.store, &format!("MSET {} v", keys.join(" v "))).await;
+    let selection = KeySelection { start: b"t/".to_vec(), is_prefix: true };
+    let read = ConsulRead { selection, separator: Some(b"/".to_vec()), is_raw: false };
+
+    let (found, _) = read.select(&bed.state.store).await.unwrap();
+
+    assert_eq!(found.names, [b"t/0/", b"t/1/"]);
+    assert!(found.held.bytes() < 200, "{}", found.held.bytes());
 }

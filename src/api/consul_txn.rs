@@ -13,19 +13,22 @@ use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use futures_util::future::join_all;
+use futures_util::future::{join_all, try_join_all};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
 use super::consul::{ConsulEntry, exact_key, media_type, past_collection, with_leader_headers};
 use super::consul_index::stamp_index;
+use super::consul_json::ConsulObject;
+use super::consul_params::{ConsulParams, check_place};
 use super::media::{self, json};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::steps::{AtomicStep, STEPS_MAX, StepAction, StepCondition};
 use crate::model::{Key, row};
 use crate::store::{
-    ATTEMPTS_MAX, Cause, Grant, KeyRow, KeySpan, Store, StoreError, TokenScope, Visit, contended,
+    ATTEMPTS_MAX, Cause, Grant, KeyRow, KeySelection, KeySpan, Store, StoreError, TokenScope, Visit,
+    contended,
 };
 
 /// Maximum number of operations, as in Consul.
@@ -33,19 +36,17 @@ const OPERATIONS_MAX: usize = 128;
 /// Maximum size of the values that a transaction reads, and of those in its answer, in bytes.
 const VALUES_BYTES_MAX: usize = 8 << 20;
 
-#[derive(Deserialize)]
-struct TxnOperation {
-    kv: TxnKeyOperation,
-}
-
 #[derive(Default, Deserialize)]
-#[serde(default)]
+#[serde(default, deny_unknown_fields)]
 struct TxnKeyOperation {
     verb: String,
     key: String,
     value: Value,
     flags: u64,
     index: u64,
+    session: String,
+    namespace: String,
+    partition: String,
     #[serde(skip)]
     bytes: Bytes,
 }
@@ -99,7 +100,12 @@ struct TxnPlay<'a> {
 pub async fn txn(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
     let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
+    let is_consistent = ConsulParams::read(&parts, &[])?.is_consistent;
     let operations = parse(&media::whole_body(body).await?, &grant)?;
+    if is_consistent {
+        let read = Vec::from_iter(operations.iter().filter_map(TxnKeyOperation::read_keys));
+        try_join_all(read.iter().map(|selection| state.store.refresh(selection))).await?;
+    }
     for _ in 0..ATTEMPTS_MAX {
         let mut play =
             TxnPlay { store: &state.store, keys: BTreeMap::new(), results: Vec::new(), bytes_read: 0 };
@@ -115,11 +121,14 @@ pub async fn txn(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
                 (StatusCode::CONFLICT, json(&TxnAnswer { results: None, errors: Some(errors) }))
                     .into_response();
             response.extensions_mut().insert(super::problem::CompleteBody);
-            return Ok(with_leader_headers(response));
+            return Ok(with_leader_headers(&state.store, response));
         }
         match play.commit().await {
             Ok(results) => {
-                return Ok(with_leader_headers(json(&TxnAnswer { results: Some(results), errors: None })));
+                return Ok(with_leader_headers(
+                    &state.store,
+                    json(&TxnAnswer { results: Some(results), errors: None }),
+                ));
             }
             Err(error) if error.is_condition_failed() => {}
             Err(error) => return Err(error.into()),
@@ -133,15 +142,14 @@ fn parse(body: &[u8], grant: &Grant) -> Result<Vec<TxnKeyOperation>, Problem> {
     let bad = |what: String| {
         Problem::new(Code::BadBody, format!("expected a list of operations with `KV`: {what}"))
     };
-    let operations: Vec<TxnOperation> = serde_json::from_slice(body)
-        .map(as_go_reads)
-        .and_then(serde_json::from_value)
-        .map_err(|error| bad(error.to_string()))?;
+    let operations: Vec<ConsulObject<ConsulObject<Value>>> =
+        serde_json::from_slice(body).map_err(|error| bad(error.to_string()))?;
     if operations.len() > OPERATIONS_MAX {
         let detail = format!("the transaction has more than {OPERATIONS_MAX} operations");
         return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(OPERATIONS_MAX as u64));
     }
-    let prepare = |TxnOperation { kv: mut operation }| {
+    let prepare = |fields| {
+        let mut operation = TxnKeyOperation::of(fields).map_err(bad)?;
         let is_read = operation.verb.starts_with("get") || operation.verb.starts_with("check");
         grant.check(if is_read { TokenScope::Read } else { TokenScope::Write })?;
         grant.check_keys(operation.key.as_bytes())?;
@@ -156,15 +164,33 @@ fn parse(body: &[u8], grant: &Grant) -> Result<Vec<TxnKeyOperation>, Problem> {
     operations.into_iter().map(prepare).collect()
 }
 
-/// Go's decoder ignores the case of a field's name, and takes null for any field.
-fn as_go_reads(json: Value) -> Value {
-    match json {
-        Value::Array(items) => items.into_iter().map(as_go_reads).collect(),
-        Value::Object(fields) => {
-            let given = fields.into_iter().filter(|(_, value)| !value.is_null());
-            given.map(|(name, value)| (name.to_ascii_lowercase(), as_go_reads(value))).collect()
+impl TxnKeyOperation {
+    /// Refuses the fields that would have no effect, although a client means a condition or other data by them.
+    fn of(ConsulObject(mut kinds): ConsulObject<ConsulObject<Value>>) -> Result<TxnKeyOperation, String> {
+        let fields = kinds.remove("kv").filter(|_| kinds.is_empty());
+        let ConsulObject(fields) = fields.ok_or("there are no nodes, services or checks")?;
+        let operation: TxnKeyOperation =
+            serde_json::from_value(fields.into_iter().collect()).map_err(|error| error.to_string())?;
+        check_place("`Namespace`", operation.namespace.as_bytes(), "default")?;
+        check_place("`Partition`", operation.partition.as_bytes(), "default")?;
+        let verb = operation.verb.as_str();
+        // The verbs for sessions fail later, in the words of Consul.
+        if !operation.session.is_empty() && !matches!(verb, "lock" | "unlock" | "check-session") {
+            return Err("sessions and locks need a leader; leave out `Session`".into());
         }
-        other => other,
+        if operation.index != 0 && matches!(verb, "set" | "delete" | "delete-tree") {
+            return Err(format!(
+                "`{verb}` does not check an `Index`; use `cas`, `delete-cas` or `check-index`"
+            ));
+        }
+        Ok(operation)
+    }
+
+    /// The keys on whose state the operation depends.
+    fn read_keys(&self) -> Option<KeySelection> {
+        let is_blind = matches!(self.verb.as_str(), "set" | "delete");
+        let is_prefix = self.verb.ends_with("-tree");
+        (!is_blind).then(|| KeySelection { start: self.key.clone().into_bytes(), is_prefix })
     }
 }
 

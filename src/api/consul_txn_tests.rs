@@ -106,3 +106,25 @@ async fn an_unchanged_value_keeps_its_index() {
     bed.send("PUT /v1/kv/a?flags=1", &[], "x").await;
     assert_ne!(index().await, first);
 }
+
+#[tokio::test]
+async fn a_field_that_would_be_ignored_refuses_the_transaction() {
+    let bed = Bed::new();
+    let send = async |rest: &str| {
+        let body = format!(r#"[{{"KV":{{"Verb":"set","Key":"a",{rest}}}]"#);
+        bed.send("PUT /v1/txn", &[], body).await.status
+    };
+    for rest in [
+        r#""Index":7}"#,
+        r#""ModifyIndex":7}"#,
+        r#""Session":"s"}"#,
+        r#""Namespace":"team"}"#,
+        r#""Partition":"eu"}"#,
+        r#""key":"b"}"#,
+        r#""Flags":0},"Node":{"Verb":"get"}"#,
+    ] {
+        assert_eq!(send(rest).await, 400, "{rest}");
+    }
+    assert_eq!(bed.ask("GET /kv/a").await.status, 404);
+    assert_eq!(send(r#""Value":null,"Flags":0,"Index":0,"Session":""},"Node":null,"Check":null"#).await, 200);
+}

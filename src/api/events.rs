@@ -2,7 +2,8 @@
 //! server-sent events.
 //!
 //! The last [`crate::driver::EVENTS_KEPT_MAX`] events since the node's start are kept in memory. A client
-//! that reads too slowly learns how many events it missed.
+//! that reads too slowly learns how many events it missed. Ids grow across restarts, so an id of an earlier process
+//! hides no event of this one.
 
 use std::convert::Infallible;
 use std::sync::Arc;
@@ -58,7 +59,7 @@ pub struct Events {
 pub async fn events(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, _) = request.into_parts();
     let params = Params::parse(parts.uri.query(), &["since", "event"])?;
-    let since = match single_header(&parts.headers, &LAST_EVENT_ID)? {
+    let since = match single_header(&parts.headers, &LAST_EVENT_ID)?.filter(|id| !id.is_empty()) {
         Some(id) => Some(id.to_owned()),
         None => params.text("since")?.map(str::to_owned),
     };
@@ -66,7 +67,8 @@ pub async fn events(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         None => 0,
         Some("now") => state.app.notifier.events_after(u64::MAX, 0).next,
         Some(text) => {
-            text.parse().map_err(|_| params::bad(format!("since={text} must be an event id or `now`")))?
+            let bad = |_| params::bad(format!("since={text} must be an event id or `now`"));
+            text.parse::<u64>().map_err(bad)?.saturating_sub(id_base(&state))
         }
     };
     let only = params.text("event")?.map(str::to_owned);
@@ -74,14 +76,20 @@ pub async fn events(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         return Ok(EventWatch { state, since, only }.stream());
     }
     let noticed = state.app.notifier.events_after(since, usize::MAX);
-    let (missed, next) = (noticed.missed, noticed.next);
+    let missed = noticed.missed;
+    let next = id_base(&state) + noticed.next;
     let events = noticed
         .events
         .into_iter()
-        .map(|(id, event)| document(id, event, only.as_deref()))
+        .map(|(id, event)| document(id_base(&state) + id, event, only.as_deref()))
         .filter(|event| is_wanted(&only, event))
         .collect();
     Ok(json(&Events { events, next, missed }))
+}
+
+/// The id before the first event of this process: its start in microseconds since 1970, which JavaScript can represent.
+fn id_base(state: &ApiState) -> u64 {
+    state.started.0 * 1000
 }
 
 /// A client that follows the events.
@@ -113,6 +121,7 @@ impl EventWatch {
             beats.mark_unchanged();
             let noticed = notifier.events_after(self.since, EVENTS_MAX);
             self.since = noticed.next;
+            let has_more = noticed.events.len() == EVENTS_MAX;
             let mut events = Vec::new();
             if noticed.missed > 0 {
                 events
@@ -121,7 +130,7 @@ impl EventWatch {
             for event in noticed
                 .events
                 .into_iter()
-                .map(|(id, event)| document(id, event, self.only.as_deref()))
+                .map(|(id, event)| document(id_base(&self.state) + id, event, self.only.as_deref()))
                 .filter(|event| is_wanted(&self.only, event))
             {
                 let data = serde_json::to_string(&event).expect("our structs serialize");
@@ -129,6 +138,9 @@ impl EventWatch {
             }
             if !events.is_empty() {
                 return Some(events);
+            }
+            if has_more {
+                continue;
             }
             tokio::select! {
                 biased;

@@ -31,3 +31,18 @@ fn an_event_id_of_an_earlier_run_starts_from_the_beginning() {
     assert_eq!(notifier.events_after(900, 100).events.len(), 1);
     assert_eq!(notifier.events_after(u64::MAX, 0).next, 1, "now");
 }
+
+#[tokio::test(start_paused = true)]
+async fn an_id_from_before_a_restart_hides_no_event() {
+    let bed = crate::api::testbed::Bed::new();
+    told(&bed.state.app.notifier, 3);
+    let ask =
+        async |since: u64| bed.ask(&format!("GET /events?event=member-joined&since={since}")).await.json();
+    let count = |page: &serde_json::Value| page["events"].as_array().unwrap().len();
+    let all = ask(0).await;
+    let last = all["events"][count(&all) - 1]["id"].as_u64().unwrap();
+
+    assert_eq!(count(&ask(last - 1).await), 1);
+    // A process that started a second earlier has given its last event this id.
+    assert_eq!(count(&ask(last - 1_000_000).await), count(&all));
+}

@@ -19,9 +19,7 @@ use crate::store::{HistoryStep, KeyHistory};
 
 /// The parameters of a read that concern the history.
 pub const PARAMETERS: [&str; 4] = ["heads", "versions", "limit", "at"];
-/// Default number of transactions in a list.
-const LIMIT: usize = 100;
-/// Maximum number of transactions in a list.
+/// Greatest `limit` of a list of transactions. A list has no pages, so it is complete without one.
 pub const LIMIT_MAX: usize = 10_000;
 
 /// A question about a history.
@@ -53,7 +51,7 @@ impl HistoryQuestion {
             return Err(params::bad("limit requires versions".into()));
         }
         if versions {
-            let limit = params::limit(params, LIMIT, LIMIT_MAX)?;
+            let limit = params::limit(params, usize::MAX, LIMIT_MAX)?;
             return Ok(Some(HistoryQuestion::Versions { limit }));
         }
         if let Some(text) = at {

@@ -112,3 +112,13 @@ async fn invalid_history_parameters_are_refused_with_the_reason() {
     assert_eq!(bed.ask(&unknown).await.problem(), problem(404, "not-found"));
     assert_eq!(bed.ask("GET /kv/log/k").await.text(), "red");
 }
+
+#[tokio::test]
+async fn a_list_of_edits_is_complete_without_a_limit() {
+    let bed = bed();
+    for offset in 0..120 {
+        write(&bed, &format!("PUT /kv/log/k?offset={offset}"), "x").await;
+    }
+
+    assert_eq!(column(&bed.ask("GET /kv/log/k?versions").await.json(), "id").len(), 120);
+}

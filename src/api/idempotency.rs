@@ -1,138 +1,158 @@
-//! Answers to batches that were sent with an `Idempotency-Key`, so that a repeated batch is not executed
-//! again.
+//! `Idempotency-Key`: a repeated write is not executed again, and gets the answer of the first one.
 
-use std::collections::{BTreeMap, VecDeque};
-use std::sync::Mutex;
-use std::time::Duration;
+use std::sync::Arc;
 
+use axum::body::Body;
+use axum::extract::{Request, State};
+use axum::http::header::{CONTENT_TYPE, IF_MATCH, IF_NONE_MATCH};
+use axum::http::request::Parts;
+use axum::http::{HeaderName, HeaderValue, Method, StatusCode};
+use axum::middleware::Next;
+use axum::response::Response;
 use bytes::Bytes;
+use serde::{Deserialize, Serialize};
 
-use super::problem::{Code, Problem};
-use crate::model::Instant;
+use super::answer_journal::JournalEntry;
+use super::answer_table::{NamedWrite, WriteEnd, WriteStart};
+use super::context::CONTEXT;
+use super::media::whole_body;
+use super::problem::{Code, Problem, single_header};
+use super::state::ApiState;
+use crate::http::server::run_to_completion;
+use crate::store::Grant;
 
-/// Maximum number of remembered batches.
-const BATCHES_MAX: usize = 4096;
-/// Maximum size of all remembered answers, in bytes; the oldest are forgotten first.
-const ANSWERS_BYTES_MAX: usize = 64 << 20;
-/// Time for which a batch is remembered.
-const REMEMBERED_FOR: Duration = Duration::from_secs(600);
+pub(super) const IDEMPOTENCY_KEY: HeaderName = HeaderName::from_static("idempotency-key");
+const REPLAYED: HeaderName = HeaderName::from_static("idempotency-replayed");
+/// Longest idempotency key, in bytes.
+const KEY_BYTES_MAX: usize = 128;
 
-/// Identifies a batch. Clients with different tokens cannot see each other's answers.
-#[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub struct BatchId {
-    /// The name of the client's token, if the node has tokens.
-    pub token: Option<String>,
-    /// The client's `Idempotency-Key`.
-    pub key: String,
+/// A response as it is remembered. The journal stores this form.
+#[derive(Serialize, Deserialize)]
+struct FirstAnswer {
+    status: u16,
+    headers: Vec<(String, Bytes)>,
+    body: Bytes,
 }
 
-/// The answers that this node remembers.
-#[derive(Default)]
-pub struct BatchAnswers(Mutex<RememberedBatches>);
-
-#[derive(Default)]
-struct RememberedBatches {
-    batches: BTreeMap<BatchId, RememberedBatch>,
-    /// The ids in the order of their arrival.
-    order: VecDeque<BatchId>,
-    /// Size of all answers.
-    bytes: usize,
+/// Whether a request is a write with an `Idempotency-Key`. A read can be repeated without one.
+pub(super) fn applies(request: &Request) -> bool {
+    !request.method().is_safe() && request.headers().contains_key(IDEMPOTENCY_KEY)
 }
 
-struct RememberedBatch {
-    fingerprint: [u8; 32],
-    since: Instant,
-    /// `None` while the batch is being executed.
-    answer: Option<Bytes>,
+/// Middleware: finishes a write with an `Idempotency-Key` even if its client disconnects, so that a repeat finds its answer.
+pub(super) async fn complete(request: Request, next: Next) -> Response {
+    if applies(&request) { run_to_completion(request, next).await } else { next.run(request).await }
 }
 
-/// A batch that is being executed. If it is dropped without an answer, the batch is forgotten, and the client can
-/// send it again.
-pub struct RunningBatch<'a> {
-    answers: &'a BatchAnswers,
-    id: BatchId,
-    answer: Option<Bytes>,
+/// Middleware: executes a write at most once for each `Idempotency-Key`. The body of a PUT or POST must be buffered.
+pub(super) async fn once(
+    State(state): State<Arc<ApiState>>,
+    request: Request,
+    next: Next,
+) -> Result<Response, Problem> {
+    if !applies(&request) {
+        return Ok(next.run(request).await);
+    }
+    let (parts, body) = request.into_parts();
+    let is_buffered = matches!(parts.method, Method::PUT | Method::POST);
+    let body = if is_buffered { whole_body(body).await? } else { Bytes::new() };
+    let write = identify(&parts, &body)?;
+    let mut running = match state.answers.start(write, state.app.clock.as_ref())? {
+        WriteStart::Answered(answer) => return replay(&answer),
+        WriteStart::New(running) => running,
+    };
+    // A write must not be on the disk before its key is, or a crash would let it run twice.
+    if let Err(problem) = state.note(write, WriteEnd::Unknown).await {
+        running.end = WriteEnd::Refused;
+        return Err(problem);
+    }
+    let (response, end) = conclude(next.run(Request::from_parts(parts, body.into())).await).await?;
+    if end != WriteEnd::Unknown {
+        // Without this entry, a repeat after a restart gets `answer-lost`. The client must still get its answer now.
+        drop(state.note(write, end.clone()).await);
+    }
+    running.end = end;
+    Ok(response)
 }
 
-/// The state of a batch that has arrived.
-pub enum BatchStart<'a> {
-    /// The batch is new: execute it.
-    New(RunningBatch<'a>),
-    /// The batch was executed before, with this answer.
-    Answered(Bytes),
+/// Each token has its own keys. The fingerprint includes the client's rights, because after a change of them, the first answer
+/// could contain data that the client may no longer read.
+fn identify(parts: &Parts, body: &[u8]) -> Result<NamedWrite, Problem> {
+    let key = single_header(&parts.headers, &IDEMPOTENCY_KEY)?.unwrap_or_default();
+    if key.is_empty() || key.len() > KEY_BYTES_MAX {
+        let detail = format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} characters");
+        return Err(Problem::new(Code::BadHeader, detail).with_limit(KEY_BYTES_MAX as u64));
+    }
+    let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
+    let target = parts.uri.path_and_query().map(|target| target.as_str());
+    let headers = [IF_MATCH, IF_NONE_MATCH, CONTEXT, CONTENT_TYPE]
+        .map(|name| Vec::from_iter(parts.headers.get_all(name)));
+    let head = format!("{grant:?}\n{} {target:?}\n{headers:?}\n", parts.method);
+    Ok(NamedWrite {
+        name: digest(format!("{:?}\n", grant.name()).as_bytes(), key.as_bytes()),
+        fingerprint: digest(head.as_bytes(), body),
+    })
 }
 
-impl BatchAnswers {
-    /// Looks a batch up, and remembers it if it is new. `fingerprint` covers its content.
-    ///
-    /// # Errors
-    /// The id belongs to another batch, or this batch is still being executed.
-    pub fn start(&self, id: BatchId, fingerprint: [u8; 32], now: Instant) -> Result<BatchStart<'_>, Problem> {
-        let mut remembered = self.0.lock().expect("nothing panics while holding it");
-        remembered.forget(now);
-        if let Some(batch) = remembered.batches.get(&id) {
-            if batch.fingerprint != fingerprint {
-                let detail = "this Idempotency-Key was already used for a different batch";
-                return Err(Problem::new(Code::IdempotencyKeyReused, detail));
-            }
-            let running =
-                || Problem::new(Code::Busy, "the batch with this Idempotency-Key is still being executed");
-            return batch.answer.clone().map(BatchStart::Answered).ok_or_else(running);
+fn digest(head: &[u8], rest: &[u8]) -> [u8; 16] {
+    let mut digest = [0; 16];
+    blake3::Hasher::new().update(head).update(rest).finalize_xof().fill(&mut digest);
+    digest
+}
+
+/// Passes a response on, and tells how its write has ended.
+async fn conclude(response: Response) -> Result<(Response, WriteEnd), Problem> {
+    if !response.status().is_success() {
+        let code = response.extensions().get::<Problem>().map(Problem::code);
+        let is_unknown = may_have_written(response.status(), code);
+        return Ok((response, if is_unknown { WriteEnd::Unknown } else { WriteEnd::Refused }));
+    }
+    let (parts, body) = response.into_parts();
+    let body = whole_body(body).await?;
+    let header = |(name, value): (&HeaderName, &HeaderValue)| {
+        (name.as_str().to_owned(), Bytes::copy_from_slice(value.as_bytes()))
+    };
+    let headers = parts.headers.iter().map(header).collect();
+    let answer = FirstAnswer { status: parts.status.as_u16(), headers, body };
+    let encoded = postcard::to_vec(&answer).expect("our structs serialize");
+    Ok((Response::from_parts(parts, answer.body.into()), WriteEnd::Answered(encoded.into())))
+}
+
+/// Whether a failed request can have changed a key. Any other failure frees its `Idempotency-Key` for a new attempt.
+fn may_have_written(status: StatusCode, code: Option<Code>) -> bool {
+    match code {
+        Some(Code::AckTimeout | Code::NoAnswer | Code::Stopped | Code::StorageFailed | Code::Internal) => {
+            true
         }
-        let batch = RememberedBatch { fingerprint, since: now, answer: None };
-        remembered.batches.insert(id.clone(), batch);
-        remembered.order.push_back(id.clone());
-        Ok(BatchStart::New(RunningBatch { answers: self, id, answer: None }))
+        Some(_) => false,
+        None => status.is_server_error(),
     }
 }
 
-impl RememberedBatches {
-    /// Drops expired batches, and the oldest ones beyond the limits. Running batches stay.
-    fn forget(&mut self, now: Instant) {
-        while let Some(oldest) = self.order.front() {
-            let batch = self.batches.get(oldest);
-            let is_expired = batch.is_none_or(|batch| now.since(batch.since) > REMEMBERED_FOR);
-            let is_within_limits = self.order.len() < BATCHES_MAX && self.bytes < ANSWERS_BYTES_MAX;
-            if !is_expired && is_within_limits {
-                break;
-            }
-            let oldest = self.order.pop_front().expect("the queue has a front");
-            match self.batches.get(&oldest).map(|batch| &batch.answer) {
-                Some(None) => {
-                    self.order.push_back(oldest);
-                    break;
-                }
-                Some(Some(answer)) => self.bytes -= answer.len(),
-                None => {}
-            }
-            self.batches.remove(&oldest);
-        }
+fn replay(encoded: &[u8]) -> Result<Response, Problem> {
+    let invalid = || Problem::new(Code::Internal, "the remembered answer is invalid");
+    let FirstAnswer { status, headers, body } = postcard::from_bytes(encoded).map_err(|_| invalid())?;
+    let mut response = Response::builder().status(status).header(REPLAYED, "true");
+    for (name, value) in headers {
+        response = response.header(name, &value[..]);
     }
+    response.body(Body::from(body)).map_err(|_| invalid())
 }
 
-impl RunningBatch<'_> {
-    /// Remembers the answer.
-    pub fn finish(mut self, answer: &Bytes) {
-        self.answer = Some(answer.clone());
-    }
-}
-
-impl Drop for RunningBatch<'_> {
-    fn drop(&mut self) {
-        let mut remembered = self.answers.0.lock().expect("nothing panics while holding it");
-        let RememberedBatches { batches, order, bytes } = &mut *remembered;
-        match self.answer.take() {
-            Some(answer) => {
-                if let Some(batch) = batches.get_mut(&self.id) {
-                    *bytes += answer.len();
-                    batch.answer = Some(answer);
-                }
-            }
-            None => {
-                batches.remove(&self.id);
-                order.retain(|known| *known != self.id);
-            }
-        }
+impl ApiState {
+    /// Adds the state of a write to the journal, if the node has one.
+    async fn note(self: &Arc<Self>, write: NamedWrite, end: WriteEnd) -> Result<(), Problem> {
+        let Some(journal) = self.journal.get().cloned() else { return Ok(()) };
+        let entry = JournalEntry { write, at: self.app.clock.now().wall, end };
+        self.store.blocking(move |_| Ok(journal.append(entry))).await?.map_err(|error| {
+            let code = match error.kind() {
+                std::io::ErrorKind::StorageFull => Code::DiskFull,
+                std::io::ErrorKind::QuotaExceeded => Code::Busy,
+                _ => Code::StorageFailed,
+            };
+            let detail = format!("cannot store the Idempotency-Key ({error}); nothing was changed");
+            Problem::new(code, detail)
+        })
     }
 }
 

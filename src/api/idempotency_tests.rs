@@ -1,48 +1,109 @@
+use std::time::Duration;
+
 use super::*;
+use crate::api::testbed::{Bed, BedSetup, TestResponse, problem};
 
-fn id(number: usize) -> BatchId {
-    BatchId { token: None, key: number.to_string() }
+async fn send(bed: &Bed, key: &str, line: &str, body: &'static str) -> TestResponse {
+    bed.send(line, &[("idempotency-key", key)], body).await
 }
 
-fn at(seconds: u64) -> Instant {
-    Instant(Duration::from_secs(seconds))
-}
+#[tokio::test]
+async fn no_write_is_executed_twice_and_its_repeat_gets_the_first_answer() {
+    let bed = Bed::new();
+    for (line, body) in [
+        ("PUT /kv/k", "1"),
+        ("DELETE /kv/k", ""),
+        ("POST /kv/k?add=2", ""),
+        ("POST /kv/k?ttl=1h", ""),
+        ("POST /batch", r#"{"op":"add","key":"k","by":1}"#),
+        ("PUT /v1/kv/k", "1"),
+        ("DELETE /v1/kv/?recurse", ""),
+        ("PUT /v1/txn", r#"[{"KV":{"Verb":"delete","Key":"k"}}]"#),
+    ] {
+        bed.put("k", "5").await;
+        let first = send(&bed, line, line, body).await;
+        let later = bed.put("k", "7").await;
 
-/// Starts a batch that is new.
-fn start(answers: &BatchAnswers, number: usize, now: Instant) -> RunningBatch<'_> {
-    match answers.start(id(number), [0; 32], now).unwrap() {
-        BatchStart::New(running) => running,
-        BatchStart::Answered(_) => panic!("batch {number} is known"),
+        let again = send(&bed, line, line, body).await;
+
+        assert!(first.status.is_success(), "{line}: {first:?}");
+        assert_eq!((again.status, &again.body), (first.status, &first.body), "{line}");
+        assert_eq!(again.header("etag"), first.header("etag"), "{line}");
+        assert_eq!(
+            [first.header("idempotency-replayed"), again.header("idempotency-replayed")],
+            ["", "true"]
+        );
+        let listed = bed.ask("GET /kv").await.json()["items"][0].clone();
+        assert_eq!(listed["uuid"], later.json()["uuid"], "{line}");
+        assert!(listed["expires_at"].is_null(), "{line}");
     }
 }
 
-#[test]
-fn answers_are_remembered_for_a_time_and_up_to_a_number() {
-    let answers = BatchAnswers::default();
-    let running = start(&answers, 0, at(0));
-    for number in 1..BATCHES_MAX + 10 {
-        start(&answers, number, at(1)).finish(&Bytes::from_static(b"done"));
-    }
+#[tokio::test]
+async fn a_key_belongs_to_one_request_unless_that_was_refused() {
+    let bed = Bed::new();
+    bed.put("n", "\"text\"").await;
+    assert_eq!(send(&bed, "sale", "POST /kv/n?add=1", "").await.status, 400);
+    bed.put("n", "1").await;
+    assert_eq!(send(&bed, "sale", "POST /kv/n?add=1", "").await.text(), "2");
 
-    assert!(answers.0.lock().unwrap().batches.len() <= BATCHES_MAX + 1);
-    assert!(answers.start(id(0), [0; 32], at(2)).is_err(), "a running batch is not forgotten");
-    assert!(matches!(answers.start(id(500), [0; 32], at(2)), Ok(BatchStart::Answered(_))));
-    running.finish(&Bytes::from_static(b"done"));
-    let again = start(&answers, 500, at(700));
-    assert_eq!(answers.0.lock().unwrap().batches.len(), 1);
-    assert_eq!(answers.0.lock().unwrap().bytes, 0);
-    drop(again);
-    assert!(answers.0.lock().unwrap().batches.is_empty(), "an aborted batch can be sent again");
+    for line in ["POST /kv/n?add=2", "POST /kv/m?add=1", "DELETE /kv/n"] {
+        assert_eq!(send(&bed, "sale", line, "").await.problem(), problem(422, "idempotency-key-reused"));
+    }
+    for key in [String::new(), "n".repeat(KEY_BYTES_MAX + 1)] {
+        assert_eq!(send(&bed, &key, "POST /kv/n?add=1", "").await.problem(), problem(400, "bad-header"));
+    }
+    assert_eq!(bed.ask("GET /kv/n").await.text(), "2");
 }
 
-#[test]
-fn answers_are_remembered_up_to_a_size() {
-    let answers = BatchAnswers::default();
-    let large = Bytes::from(vec![b'x'; ANSWERS_BYTES_MAX / 4]);
-    for number in 0..9 {
-        start(&answers, number, Instant::default()).finish(&large);
-    }
+#[tokio::test(start_paused = true)]
+async fn an_increment_counts_once_although_its_client_has_disconnected() {
+    let bed = Bed::new();
+    let left = futures_util::FutureExt::now_or_never(send(&bed, "sale", "POST /kv/n?add=1", ""));
+    assert!(left.is_none(), "the client leaves before the answer");
+    tokio::time::sleep(Duration::from_secs(5)).await;
 
-    let remembered = answers.0.lock().unwrap();
-    assert_eq!((remembered.batches.len(), remembered.bytes), (4, ANSWERS_BYTES_MAX));
+    let again = send(&bed, "sale", "POST /kv/n?add=1", "").await;
+
+    assert_eq!((again.text(), again.header("idempotency-replayed")), ("1", "true"));
+}
+
+#[tokio::test]
+async fn a_restarted_node_knows_the_writes_of_the_last_ten_minutes() {
+    let folder = tempfile::tempdir().unwrap();
+    let start = |minutes| {
+        let bed = BedSetup::new().start();
+        bed.clock.advance(Duration::from_mins(minutes));
+        bed.state.keep_answers_in(folder.path()).unwrap();
+        bed
+    };
+    let files = || Vec::from_iter(std::fs::read_dir(folder.path()).unwrap().map(|file| file.unwrap().path()));
+    let bed = start(0);
+    assert_eq!(send(&bed, "refused", "POST /kv/n?add=x", "").await.status, 400);
+    assert_eq!(send(&bed, "answered", "POST /kv/n?add=3", "").await.text(), "3");
+    assert_eq!(send(&bed, "torn", "POST /kv/n?add=4", "").await.text(), "7");
+    let bytes = std::fs::read(&files()[0]).unwrap();
+    std::fs::write(&files()[0], &bytes[..bytes.len() - 5]).unwrap();
+
+    let bed = start(9);
+    let again = send(&bed, "answered", "POST /kv/n?add=3", "").await;
+    assert_eq!((again.text(), again.header("idempotency-replayed")), ("3", "true"));
+    assert_eq!(send(&bed, "torn", "POST /kv/n?add=4", "").await.problem(), problem(500, "answer-lost"));
+    assert_eq!(send(&bed, "refused", "POST /kv/n?add=1", "").await.text(), "1");
+
+    assert_eq!(send(&start(11), "torn", "POST /kv/n?add=4", "").await.text(), "4");
+    start(40);
+    assert!(files().is_empty(), "{:?}", files());
+}
+
+#[tokio::test]
+async fn a_write_whose_key_cannot_be_stored_is_not_executed() {
+    let folder = tempfile::tempdir().unwrap();
+    let bed = Bed::new();
+    bed.state.keep_answers_in(folder.path()).unwrap();
+    std::fs::remove_dir(folder.path()).unwrap();
+
+    assert_eq!(send(&bed, "sale", "POST /kv/n?add=1", "").await.problem(), problem(500, "storage-failed"));
+    std::fs::create_dir(folder.path()).unwrap();
+    assert_eq!(send(&bed, "sale", "POST /kv/n?add=1", "").await.text(), "1");
 }

@@ -4,9 +4,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use axum::extract::{Request as HttpRequest, State};
-use axum::http::header::{
-    ALLOW, CONTENT_ENCODING, CONTENT_RANGE, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH,
-};
+use axum::http::header::{ALLOW, CONTENT_TYPE, ETAG, IF_MATCH, IF_NONE_MATCH};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, Method, StatusCode};
 use axum::response::{IntoResponse, Response};
 use bytes::Bytes;
@@ -14,6 +12,7 @@ use bytes::Bytes;
 use super::collections::with_directions;
 use super::context::CONTEXT;
 use super::history::{self, HistoryQuestion};
+use super::increment;
 use super::media;
 use super::params::{self, Params};
 use super::problem::{Code, Problem};
@@ -23,8 +22,8 @@ use super::state::ApiState;
 use super::tags::Tags;
 use super::write::WriteParams;
 use super::written::WrittenVersion;
-use crate::model::{Ack, Amount, Condition, Key, Lifetime, Refusal, Request, VersionId, row};
-use crate::store::{Cause, Grant, LiveValues, TTL_MAX, TokenScope, written};
+use crate::model::{Ack, Condition, Key, Lifetime, Request, VersionId, row};
+use crate::store::{Grant, LiveValues, TTL_MAX, TokenScope, written};
 
 /// The number of nodes that are known to have stored a write durably, this one included.
 const ACKED: HeaderName = HeaderName::from_static("x-reknit-acked");
@@ -57,7 +56,7 @@ async fn write_key(
     headers.insert(CONTENT_TYPE, const { HeaderValue::from_static(media::JSON) });
     headers.insert(ETAG, etag(id.uuid));
     headers.insert(ACKED, if acked == 1 { const { HeaderValue::from_static("1") } } else { acked.into() });
-    state.add_context(headers, sibling.as_ref(), id).await?;
+    state.add_context(headers, sibling.as_ref(), id).await;
     let body = serde_json::to_vec(&WrittenVersion::of(id).acked(acked, ack)).expect("our structs serialize");
     let mut response = Response::new(body.into());
     std::mem::swap(response.headers_mut(), headers);
@@ -105,12 +104,12 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         })?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
     let mut response = (StatusCode::NO_CONTENT, headers).into_response();
-    state.add_context(response.headers_mut(), sibling.as_ref(), id).await?;
+    state.add_context(response.headers_mut(), sibling.as_ref(), id).await;
     Ok(response)
 }
 
 /// `POST /kv/{key}`: with `?add=N`, adds to the value and answers with the sum. With `?ttl=` alone, changes the deadline.
-pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+pub async fn add(State(state): State<Arc<ApiState>>, mut request: HttpRequest) -> Result<Response, Problem> {
     let key = key(&request)?;
     let params = Params::parse(request.uri().query(), &["add", "ttl"])?;
     let lifetime = params::lifetime(params.text("ttl")?)?;
@@ -120,12 +119,7 @@ pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
             Problem::new(Code::MethodNotAllowed, "POST needs ?add=N or ?ttl=; use PUT to store a value");
         return Ok(([(ALLOW, "GET,HEAD,PUT,DELETE")], problem).into_response());
     }
-    if request.headers().contains_key(IF_MATCH) || request.headers().contains_key(IF_NONE_MATCH) {
-        return Err(Problem::new(
-            Code::BadHeader,
-            "an increment or a change of the ttl cannot have a condition",
-        ));
-    }
+    media::check_no_body(std::mem::take(request.body_mut())).await?;
     let Some(text) = text else {
         return match state.store.change_deadline(&key, lifetime).await? {
             true => Ok(StatusCode::NO_CONTENT.into_response()),
@@ -133,22 +127,8 @@ pub async fn add(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Re
         };
     };
     // A plus sign in a query stands for a space.
-    let number = text.trim_start();
-    let version = match (number.parse(), Amount::parse(number.as_bytes()).filter(|_| number.contains('.'))) {
-        (Ok(delta), _) => match state.store.add(key.clone(), delta, lifetime).await {
-            // Unlike Redis, HTTP has one operation for integers and fractions.
-            Err(error) if *error.cause() == Cause::Refused(Refusal::NotInteger) => {
-                state.store.add_decimal(key, delta.into(), lifetime).await?
-            }
-            result => result?,
-        },
-        (_, Some(delta)) => state.store.add_decimal(key, delta, lifetime).await?,
-        _ => {
-            return Err(params::bad(format!(
-                "add={text} must be a whole number of 64 bits, or one such as 2.5"
-            )));
-        }
-    };
+    let delta = increment::parse("add", text.trim_start()).map_err(params::bad)?;
+    let version = increment::add(&state.store, key, delta, lifetime).await?;
     if request.extensions().get::<Arc<Grant>>().is_some_and(|grant| grant.allow(TokenScope::Read).is_err()) {
         return Ok(StatusCode::NO_CONTENT.into_response());
     }
@@ -170,7 +150,11 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     let key = key(request)?;
     let params = Params::parse(request.uri().query(), &READ_PARAMETERS)?;
     let question = HistoryQuestion::read(&params)?;
-    if params.switch("explain")? {
+    let is_explain = params.switch("explain")?;
+    if is_explain || question.is_some() {
+        check_local_question(&params, request.headers())?;
+    }
+    if is_explain {
         if question.is_some() {
             return Err(params::bad("use only one of explain, heads, versions and at".into()));
         }
@@ -218,6 +202,18 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     Ok(response)
 }
 
+/// Explanations and histories show the state of one node, without a condition.
+fn check_local_question(params: &Params, headers: &HeaderMap) -> Result<(), Problem> {
+    const QUESTIONS: &str = "explain, heads, versions and at";
+    if params.bytes("timeout").is_some() || params::node_count(params, "read")? != Ack::Local {
+        return Err(params::bad(format!("{QUESTIONS} ask only one node; leave out read and timeout")));
+    }
+    if headers.contains_key(IF_MATCH) {
+        return Err(Problem::new(Code::BadHeader, format!("{QUESTIONS} cannot have If-Match")));
+    }
+    Ok(())
+}
+
 impl ApiState {
     /// The condition of a write: its causality token if it has one, otherwise `condition`.
     fn with_token(&self, headers: &HeaderMap, key: &Key, condition: Condition) -> Result<Condition, Problem> {
@@ -233,19 +229,14 @@ impl ApiState {
     }
 
     /// Adds the causality token that lets the client's next write replace this one. The response has none if
-    /// another write has already replaced this one.
-    async fn add_context(
-        self: &Arc<Self>,
-        headers: &mut HeaderMap,
-        key: Option<&Key>,
-        id: VersionId,
-    ) -> Result<(), Problem> {
-        let Some(key) = key else { return Ok(()) };
-        let token = Box::pin(self.store.token_after(key, id)).await?;
+    /// another write has already replaced this one, or if the key cannot be read now: the write is stored, and must not
+    /// seem to have failed.
+    async fn add_context(self: &Arc<Self>, headers: &mut HeaderMap, key: Option<&Key>, id: VersionId) {
+        let Some(key) = key else { return };
+        let token = Box::pin(self.store.token_after(key, id)).await.ok().flatten();
         if let Some(header) = token.and_then(|token| self.context_key.header(key, &token)) {
             headers.insert(CONTEXT, header);
         }
-        Ok(())
     }
 }
 
@@ -269,18 +260,6 @@ impl PutParams {
             return Err(params::bad("a partial write (offset) cannot have a ttl".into()));
         }
         let content_type = media::of_request(request.headers())?;
-        // Refuses requests with `Content-Encoding` or `Content-Range`. Only the bytes and the media type are stored,
-        // so a reader could not tell that the value is encoded or partial.
-        let encoding = super::problem::single_header(request.headers(), &CONTENT_ENCODING)?;
-        if encoding.is_some_and(|encoding| !encoding.is_empty() && !encoding.eq_ignore_ascii_case("identity"))
-        {
-            let detail = "send the value without Content-Encoding: the node would not return that header";
-            return Err(Problem::new(Code::ContentEncoding, detail));
-        }
-        if request.headers().contains_key(CONTENT_RANGE) {
-            let detail = "use ?offset= for a partial write; Content-Range is not supported";
-            return Err(Problem::new(Code::BadHeader, detail));
-        }
         Ok(PutParams {
             key,
             content_type,

@@ -37,6 +37,17 @@ pub async fn whole_body(body: Body) -> Result<Bytes, Problem> {
     to_bytes(body, usize::MAX).await.map_err(|error| Problem::new(Code::Internal, error.to_string()))
 }
 
+/// Checks the body of a POST that takes none. Some clients cannot post less than `{}`.
+///
+/// # Errors
+/// The body has content, which would be ignored.
+pub async fn check_no_body(body: Body) -> Result<(), Problem> {
+    match whole_body(body).await?.trim_ascii() {
+        b"" | b"{}" => Ok(()),
+        _ => Err(Problem::new(Code::BadBody, "this request takes no body; its options are in the query")),
+    }
+}
+
 /// The media type under which a request's body is stored.
 ///
 /// # Errors

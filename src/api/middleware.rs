@@ -51,7 +51,8 @@ pub async fn handle<'a, F: Future<Output = Response>>(
 
     let framing = check_transfer_encoding(request.headers());
     let is_framed = framing.is_ok();
-    let mut response = match framing.and_then(|()| authorize(state, request, route)) {
+    let authorized = framing.and_then(|()| authorize(state, request, route));
+    let mut response = match authorized.and_then(|()| super::unsupported::check(route, request)) {
         Ok(()) => {
             if state.store.expects_contact() && route.needs_keys() {
                 Box::pin(state.store.first_contact()).await;

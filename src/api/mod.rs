@@ -9,6 +9,8 @@
 )]
 
 mod access;
+mod answer_journal;
+mod answer_table;
 mod backup;
 mod batch;
 mod changes;
@@ -18,6 +20,8 @@ mod collections;
 mod conflicts;
 mod consul;
 mod consul_index;
+mod consul_json;
+mod consul_params;
 mod consul_txn;
 mod context;
 mod events;
@@ -26,6 +30,7 @@ mod export_format;
 mod health;
 mod history;
 mod idempotency;
+mod increment;
 mod kv;
 mod level;
 mod links;
@@ -67,6 +72,7 @@ mod trouble_log;
 mod troubles;
 mod ui;
 mod unsent;
+mod unsupported;
 mod usage;
 mod verdict;
 mod write;
@@ -116,7 +122,10 @@ pub struct ApiRouter {
 impl RequestHandler for ApiRouter {
     async fn handle(&self, request: &mut Request, connection: &ConnectionInfo) -> Response {
         let has_key = request.uri().path().strip_prefix("/kv/").is_some_and(|key| !key.is_empty());
-        if !has_key || !matches!(*request.method(), Method::GET | Method::PUT) {
+        if !has_key
+            || !matches!(*request.method(), Method::GET | Method::PUT)
+            || idempotency::applies(request)
+        {
             return Box::pin(self.routes.handle(request, connection)).await;
         }
         let state = &self.state;
@@ -140,15 +149,18 @@ pub fn router_with_peers(state: Arc<ApiState>, peers: Peers) -> ApiRouter {
 }
 
 /// The routes, grouped by their limits.
-fn routes(ApiState { app, limiter, .. }: &ApiState) -> Router<Arc<ApiState>> {
+fn routes(state: &Arc<ApiState>) -> Router<Arc<ApiState>> {
+    let ApiState { app, limiter, .. } = &**state;
     let of = |group| {
         let routes = ROUTES.iter().filter(|route| route.group == group);
         routes.fold(Router::new(), |router, route| router.route(route.path, (route.handlers)()))
     };
-    let batches = limiter.limit_requests(of(RouteGroup::Batches), batch::BODY_BYTES_MAX);
+    let once = |group| of(group).route_layer(from_fn_with_state(Arc::clone(state), idempotency::once));
+    let batches = limiter.limit_requests(once(RouteGroup::Batches), batch::BODY_BYTES_MAX);
     let transfers = limiter.limit_streams(of(RouteGroup::Transfers), TRANSFERS_MAX);
     limiter
-        .limit_requests_and_watchers(of(RouteGroup::Values), app.value_bytes_max, consul::is_blocking)
+        .limit_requests_and_watchers(once(RouteGroup::Values), app.value_bytes_max, consul::is_blocking)
+        .route_layer(from_fn(idempotency::complete))
         .merge(limiter.limit_requests(of(RouteGroup::Members), cluster::BODY_BYTES_MAX))
         .merge(limiter.limit_response_memory(limiter.limit_streams(of(RouteGroup::Watches), WATCHES_MAX)))
         .merge(batches.route_layer(from_fn(run_to_completion)))

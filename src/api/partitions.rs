@@ -89,6 +89,11 @@ pub async fn partitions(
         .map(NodeId::new)
         .transpose()
         .map_err(|error| params::bad(error.to_string()))?;
+    if let Some(name) = &without
+        && state.members().await?.iter().all(|view| view.member.id != *name)
+    {
+        return Err(params::bad(format!("without={name} is no member; GET /members/ lists them")));
+    }
     match state.ask(Request::Partitions { without }, Duration::ZERO).await? {
         Reply::Partitions(views) => {
             Ok(json(&views.into_iter().map(PartitionDocument::of).collect::<Vec<_>>()))

@@ -110,6 +110,8 @@ pub enum Code {
     Internal,
     /// The key holds another type than the request needs.
     WrongType,
+    /// An earlier request with the same idempotency key may have been executed, and its answer is not known.
+    AnswerLost,
 }
 
 impl Code {
@@ -160,6 +162,7 @@ impl Code {
             Code::BadContext => "bad-context",
             Code::Internal => "internal",
             Code::WrongType => "wrong-type",
+            Code::AnswerLost => "answer-lost",
         }
     }
 
@@ -210,6 +213,7 @@ impl Code {
             Code::BadContext => "The causality token is invalid",
             Code::Internal => "Internal error",
             Code::WrongType => "The key holds another type",
+            Code::AnswerLost => "The first request with this idempotency key may have been executed",
         }
     }
 
@@ -248,7 +252,9 @@ impl Code {
             Code::AckTimeout | Code::ReadTimeout | Code::NoAnswer | Code::PeerUnreachable => {
                 StatusCode::GATEWAY_TIMEOUT
             }
-            Code::CorruptRecord | Code::StorageFailed | Code::Internal => StatusCode::INTERNAL_SERVER_ERROR,
+            Code::CorruptRecord | Code::StorageFailed | Code::Internal | Code::AnswerLost => {
+                StatusCode::INTERNAL_SERVER_ERROR
+            }
             Code::IdempotencyKeyReused => StatusCode::UNPROCESSABLE_ENTITY,
             Code::MemberRefused
             | Code::HistoryHeads

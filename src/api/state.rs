@@ -1,15 +1,16 @@
 //! The state that all handlers share: the store, the limits of requests, and counters.
 
-use std::path::PathBuf;
-use std::sync::Arc;
+use std::path::{Path, PathBuf};
 use std::sync::atomic::AtomicU64;
+use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
 use axum::http::HeaderValue;
 use tokio_util::sync::CancellationToken;
 
+use super::answer_journal::AnswerJournal;
+use super::answer_table::AnswerTable;
 use super::context::ContextKey;
-use super::idempotency::BatchAnswers;
 use super::media::header_value;
 use super::metrics::ApiMetrics;
 use super::problem::Problem;
@@ -73,7 +74,9 @@ pub struct ApiState {
     pub(super) peers: Option<Peers>,
     pub(super) metrics: ApiMetrics,
     pub(super) limiter: RequestLimiter,
-    pub(super) batches: BatchAnswers,
+    pub(super) answers: AnswerTable,
+    /// Unset on a node without a data directory.
+    pub(super) journal: OnceLock<Arc<AnswerJournal>>,
     pub(super) context_key: ContextKey,
     /// The name of the node as the value of a header.
     pub(super) node_header: HeaderValue,
@@ -102,7 +105,8 @@ impl ApiState {
             metrics,
             limiter: RequestLimiter::within(app.limits.clone(), store.byte_budget()),
             store,
-            batches: BatchAnswers::default(),
+            answers: AnswerTable::default(),
+            journal: OnceLock::new(),
             context_key: ContextKey::new(app.info.cluster.clone()),
             node_header: header_value(app.info.id.as_str()),
             started: app.clock.now().wall,
@@ -111,6 +115,13 @@ impl ApiState {
             peers,
             app,
         })
+    }
+
+    /// Lets the writes with an `Idempotency-Key` outlive the process. It must be called before the first request.
+    pub(crate) fn keep_answers_in(&self, data_dir: &Path) -> std::io::Result<()> {
+        let journal = AnswerJournal::open(data_dir, &self.answers, self.app.clock.now())?;
+        self.journal.get_or_init(|| Arc::new(journal));
+        Ok(())
     }
 
     /// Sends a request to the node and waits for its reply, for at most `allowed` plus 30 seconds.

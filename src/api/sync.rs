@@ -8,7 +8,7 @@ use bytes::Bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
 
-use super::media::json;
+use super::media::{self, json};
 use super::params::{self, Params};
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
@@ -52,6 +52,7 @@ pub async fn sync(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
     let peer = NodeId::new(peer).map_err(|error| params::bad(error.to_string()))?;
     let prefix = Bytes::from(params::key_part(&params, "prefix")?.unwrap_or_default());
     let dry_run = params.switch("dry_run")?;
+    media::check_no_body(request.into_body()).await?;
     match state.ask(Request::Sync { peer, prefix, dry_run }, SESSION_TIME_MAX).await? {
         Reply::Synced(report) => {
             Ok(json(&old_names::http::with_fields(old_names::http::SYNC, &SyncReportDocument::from(report))))

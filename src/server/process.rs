@@ -125,6 +125,8 @@ impl NodeProcess {
             spool_dir: config.data_dir.clone(),
         };
         let api = ApiState::new(app, Some(peers.clone()));
+        let answers = api.keep_answers_in(&config.data_dir);
+        answers.map_err(|error| ServerError::start("read the files reknit.answers.* in data_dir", error))?;
         let store = api.store.clone();
         expect_seeds(config, &store, &peers);
         tokio::spawn(api::log_troubles(api.clone()));

@@ -29,6 +29,8 @@ mod error;
 mod eviction;
 mod feed;
 mod first_contact;
+#[cfg(feature = "server")]
+mod fresh;
 mod held_marks;
 mod history;
 mod holders;

@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::read::QuorumRead;
 use super::state::Store;
-use crate::model::{Ack, Key, Member, MemberState, Mode, ReplicaState, Version};
+use crate::model::{Ack, Key, Member, MemberState, Mode, PartitionId, ReplicaState, Version};
 
 /// Maximum time for which a write waits to learn that it is needless.
 const COMPARISON_TIME_MAX: Duration = Duration::from_millis(500);
@@ -41,17 +41,25 @@ impl Store {
         if members().any(|member| (member.state, member.mode, member.policies) != sound) {
             return None;
         }
-        let number = self.0.placement.number_of_key(key.as_bytes());
-        let holds = |member: &&Member| {
-            number
-                .zip(member.placement.as_ref())
-                .is_none_or(|(number, own)| own.replica(number) != ReplicaState::Absent)
-        };
-        match members().filter(holds).count() {
-            0 => None,
-            // A node that has not met its seed nodes is no majority.
-            1 => Some(Ack::Majority),
-            count => count.try_into().ok().map(Ack::Nodes),
-        }
+        let partition = self.partition_of(key);
+        let copies = members().filter(|member| self.holds(member, partition)).count();
+        (copies > 0).then(|| every_copy(copies))
+    }
+
+    /// Whether a member has a replica of a partition, or is filling one.
+    pub(super) fn holds(&self, member: &Member, partition: PartitionId) -> bool {
+        let number = self.0.placement.number(partition);
+        number
+            .zip(member.placement.as_ref())
+            .is_none_or(|(number, own)| own.replica(number) != ReplicaState::Absent)
+    }
+}
+
+/// The number of nodes for a read of all copies.
+pub(super) fn every_copy(copies: usize) -> Ack {
+    match copies {
+        // A node that has not met its seed nodes is no majority.
+        0 | 1 => Ack::Majority,
+        _ => Ack::Nodes(copies.try_into().unwrap_or(u16::MAX)),
     }
 }

@@ -229,3 +229,61 @@ fn a_tree_of_consul_follows_the_deleted_keys_of_other_nodes_without_fetching_the
     let (collected, ..) = read(tree);
     assert_eq!((Some(collected), collected < expired), (scans.next(), true));
 }
+
+#[test]
+fn a_consistent_read_of_consul_has_the_writes_of_all_members_or_fails() {
+    for rules in ["", "=4x3"] {
+        let doors = Doors::new(TestCluster::new(1, 3, &config(&[("placement", rules)])), 0);
+        let cluster = &doors.cluster;
+        doors.redis("MSET app/a old app/gone old");
+        cluster.settle();
+        let txn = json!([{"KV": {"Verb": "get", "Key": "app/a"}}]);
+        // The other two nodes are a majority, but lack the write.
+        cluster.partition([2]);
+        cluster.run(ask_store(cluster.store(2), "SET app/a new | SET app/b new | DEL app/gone"));
+        for _ in ["before the member is down", "afterwards"] {
+            assert_eq!(doors.send("GET /v1/kv/app/a?raw", "").text(), "old");
+            for answer in [
+                doors.send("GET /v1/kv/app/a?consistent", ""),
+                doors.send("GET /v1/kv/app/?keys&consistent", ""),
+                doors.send("PUT /v1/txn?consistent", &txn),
+            ] {
+                assert_eq!(answer.problem(), problem(504, "read-timeout"), "{rules}");
+            }
+            cluster.advance(Duration::from_secs(60));
+        }
+        cluster.heal();
+        cluster.settle();
+        assert_eq!(doors.get("/v1/kv/app/?keys&consistent"), json!(["app/a", "app/b"]));
+
+        // The pushes of these writes are lost.
+        for (value, line) in
+            [("1", "GET /v1/kv/app/b?consistent"), ("2", "GET /v1/kv/app/b?recurse&consistent")]
+        {
+            cluster.partition([2]);
+            cluster.run(ask_store(cluster.store(2), &format!("SET app/b {value}")));
+            cluster.advance(Duration::from_millis(50));
+            cluster.heal();
+            assert_eq!(doors.send(line, "").status, 200, "{line} {rules}");
+            assert_eq!(doors.send("GET /kv/app/b", "").text(), value, "{line} {rules}");
+        }
+    }
+}
+
+#[test]
+fn consul_clients_learn_that_their_node_is_cut_off() {
+    let doors = Doors::new(TestCluster::new(1, 3, &config(&[])), 0);
+    doors.cluster.settle();
+    let contact = |apart: usize| {
+        doors.cluster.heal();
+        doors.cluster.advance(Duration::from_secs(60));
+        doors.cluster.partition([apart]);
+        doors.cluster.advance(Duration::from_secs(60));
+        let answer = doors.send("GET /v1/kv/?keys", "");
+        let millis: u64 = answer.header("x-consul-lastcontact").parse().unwrap();
+        (answer.header("x-consul-knownleader").to_owned(), millis / 60_000)
+    };
+
+    assert_eq!(contact(2), ("true".into(), 0));
+    assert_eq!(contact(0), ("false".into(), 1));
+}

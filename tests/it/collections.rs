@@ -87,3 +87,23 @@ fn a_collection_of_several_pages_is_printed_and_restored() {
     node.http.request("POST", "/collections/set", "application/json", &wide).unwrap();
     assert!(http.set_contains(&set, "größe").unwrap());
 }
+
+#[test]
+fn a_change_with_an_idempotency_key_is_not_repeated_after_a_crash() {
+    let folder = tempfile::tempdir().unwrap();
+    let mut node = Server::alone(&folder);
+    let append = |node: &Server| {
+        let agent =
+            ureq::Agent::config_builder().proxy(None).timeout_global(Some(PATIENCE)).build().new_agent();
+        let request = agent.post(format!("http://127.0.0.1:{}/collections/jobs", node.http.port));
+        let change = json!({"type": "list", "put": [{"value": "mail"}]}).to_string();
+        let answer = request.header("Idempotency-Key", "job-1").send(change).unwrap();
+        answer.headers().contains_key("idempotency-replayed")
+    };
+    assert!(!append(&node));
+    node.kill();
+    let node = node.restart();
+
+    assert!(append(&node));
+    assert_eq!(node.http.get("/collections/jobs").json()["count"], 1);
+}

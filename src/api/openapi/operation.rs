@@ -165,7 +165,9 @@ impl ApiOperation {
         let mut all: BTreeMap<u16, BTreeMap<_, _>> = BTreeMap::new();
         // Every request can cause a panic or have an invalid Host header.
         let always: &[Code] = &[Code::Internal, Code::BadHeader];
-        for code in self.problems.iter().copied().flatten().chain(guarded).chain(always) {
+        let of_method: &[Code] =
+            if matches!(self.method, "put" | "post") { &[Code::ContentEncoding] } else { &[] };
+        for code in self.problems.iter().copied().flatten().chain(guarded).chain(always).chain(of_method) {
             all.entry(code.status().as_u16()).or_default().insert(code.name(), *code);
         }
         all

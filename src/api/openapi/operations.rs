@@ -19,6 +19,7 @@ const PARAMETERS: &[Code] = &[Code::BadParameter];
 const HEADERS: &[Code] = &[Code::BadHeader];
 const KEYS: &[Code] = &[Code::BadKey, Code::KeyTooLong];
 const CONDITIONS: &[Code] = &[Code::ConditionFailed];
+const REPEATS: &[Code] = &[Code::IdempotencyKeyReused, Code::AnswerLost, Code::StorageFailed];
 const BODIES: &[Code] = &[Code::ValueTooLarge, Code::BodyTimeout, Code::BadBody];
 /// Errors of requests to the node's loop.
 const NODE: &[Code] = &[Code::Busy, Code::Unserved, Code::Stopped, Code::NoAnswer, Code::Internal];
@@ -63,15 +64,19 @@ const VALUE_HEADERS: &[(&str, &str)] = &[
 
 /// Headers of a read, with and without a value.
 const READER_HEADERS: &[(&str, &str)] = &[VALUE_HEADERS[2], VALUE_HEADERS[3]];
+const REPLAYED: (&str, &str) =
+    ("Idempotency-Replayed", "`true` if an earlier request has executed the write");
 const WRITE_HEADERS: &[(&str, &str)] = &[
     ("ETag", "The uuid of the version, in quotes"),
     ("X-Reknit-Acked", "Number of nodes that are known to have stored the write"),
     ("X-Reknit-Context", "Policy siblings: the causality token for the next write"),
+    REPLAYED,
 ];
 const DELETE_HEADERS: &[(&str, &str)] = &[
     ("X-Reknit-Timestamp", "Time of the delete, in milliseconds since 1970"),
     WRITE_HEADERS[1],
     WRITE_HEADERS[2],
+    REPLAYED,
 ];
 const READ_PARAMETERS: &[&Parameter] =
     &[&READ, &TIMEOUT, &HEADS, &VERSIONS, &LIMIT_TRANSACTIONS, &AT, &EXPLAIN, &IF_MATCH, &IF_NONE_MATCH];
@@ -118,7 +123,7 @@ pub const KEY: &[ApiOperation] = &[
         method: "put",
         id: "put",
         about: "Stores the body and its Content-Type under a key",
-        parameters: &[&ACK, &TIMEOUT, &TTL, &OFFSET, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT],
+        parameters: &[&ACK, &TIMEOUT, &TTL, &OFFSET, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT, &IDEMPOTENCY_KEY],
         body: Some(RequestBody {
             media_type: "*/*",
             about: "The value. With a JSON type, or without a type, it must be valid JSON",
@@ -139,7 +144,8 @@ pub const KEY: &[ApiOperation] = &[
             BODIES,
             NODE,
             WRITES,
-            &[Code::InvalidJson, Code::ContentEncoding],
+            REPEATS,
+            &[Code::InvalidJson],
         ],
     },
     ApiOperation {
@@ -194,20 +200,20 @@ pub const KEY: &[ApiOperation] = &[
         method: "post",
         id: "add",
         about: "Adds to the value of a key, or changes its time to live",
-        parameters: &[&ADD, &NEW_TTL],
+        parameters: &[&ADD, &NEW_TTL, &IDEMPOTENCY_KEY],
         body: None,
         responses: &[
             ResponseSpec {
                 status: 200,
                 about: "The new value",
                 content: &[(media::JSON, BodyShape::Json(of::<f64>)), ("*/*", BodyShape::Bytes)],
-                headers: &[VALUE_HEADERS[0], VALUE_HEADERS[1], VALUE_HEADERS[2]],
+                headers: &[VALUE_HEADERS[0], VALUE_HEADERS[1], VALUE_HEADERS[2], REPLAYED],
             },
             ResponseSpec {
                 status: 204,
                 about: "The time to live was changed, or the token may not read the sum",
                 content: &[],
-                headers: &[],
+                headers: &[REPLAYED],
             },
         ],
         problems: &[
@@ -217,6 +223,7 @@ pub const KEY: &[ApiOperation] = &[
             BODIES,
             NODE,
             WRITES,
+            REPEATS,
             &[Code::MethodNotAllowed, Code::NotFound, Code::Siblings],
         ],
     },
@@ -224,10 +231,10 @@ pub const KEY: &[ApiOperation] = &[
         method: "delete",
         id: "delete",
         about: "Deletes a key by writing a tombstone, even if it has no value",
-        parameters: &[&ACK, &TIMEOUT, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT],
+        parameters: &[&ACK, &TIMEOUT, &IF_MATCH, &IF_NONE_MATCH, &CONTEXT, &IDEMPOTENCY_KEY],
         body: None,
         responses: &[ResponseSpec { status: 204, about: "Deleted", content: &[], headers: DELETE_HEADERS }],
-        problems: &[KEYS, PARAMETERS, HEADERS, CONDITIONS, NODE, WRITES],
+        problems: &[KEYS, PARAMETERS, HEADERS, CONDITIONS, NODE, WRITES, REPEATS],
     },
 ];
 
@@ -256,7 +263,7 @@ pub const COLLECTION: &[ApiOperation] = &[
         method: "post",
         id: "change",
         about: "Writes, increments and removes elements of a collection, all or none",
-        parameters: &[&COLLECTION_TTL],
+        parameters: &[&COLLECTION_TTL, &IDEMPOTENCY_KEY],
         body: Some(RequestBody {
             media_type: media::JSON,
             about: "At most 10,000 elements with about 1 MiB together",
@@ -264,14 +271,20 @@ pub const COLLECTION: &[ApiOperation] = &[
             is_required: true,
         }),
         responses: &[
-            ResponseSpec::new(
-                200,
-                "Stored",
-                &[(media::JSON, BodyShape::Json(of::<collection_json::ChangedElements>))],
-            ),
-            ResponseSpec::new(204, "Stored, with a token that may not read", &[]),
+            ResponseSpec {
+                status: 200,
+                about: "Stored",
+                content: &[(media::JSON, BodyShape::Json(of::<collection_json::ChangedElements>))],
+                headers: &[REPLAYED],
+            },
+            ResponseSpec {
+                status: 204,
+                about: "Stored, with a token that may not read",
+                content: &[],
+                headers: &[REPLAYED],
+            },
         ],
-        problems: &[KEYS, PARAMETERS, BODIES, NODE, DISK, WRITES, &[Code::ReadTimeout]],
+        problems: &[KEYS, PARAMETERS, BODIES, NODE, DISK, WRITES, REPEATS, &[Code::ReadTimeout]],
     },
 ];
 
@@ -335,18 +348,9 @@ pub const BATCH: &[ApiOperation] = &[ApiOperation {
         status: 200,
         about: "One outcome per line, in the order of the operations",
         content: &[(NDJSON, BodyShape::JsonStream(of::<batch::BatchOutcome>))],
-        headers: &[("Idempotency-Replayed", "`true` if the batch was executed by an earlier request")],
+        headers: &[REPLAYED],
     }],
-    problems: &[
-        KEYS,
-        PARAMETERS,
-        HEADERS,
-        CONDITIONS,
-        BODIES,
-        NODE,
-        WRITES,
-        &[Code::IdempotencyKeyReused, Code::InvalidJson],
-    ],
+    problems: &[KEYS, PARAMETERS, HEADERS, CONDITIONS, BODIES, NODE, WRITES, REPEATS, &[Code::InvalidJson]],
 }];
 
 pub const CHANGES: &[ApiOperation] = &[ApiOperation {
@@ -587,7 +591,7 @@ pub const SYNC: &[ApiOperation] = &[ApiOperation {
         "The result of the sync session",
         &[(media::JSON, BodyShape::Json(of::<sync::SyncReportDocument>))],
     )],
-    problems: &[PARAMETERS, NODE, &[Code::MemberRefused, Code::KeyTooLong]],
+    problems: &[PARAMETERS, BODIES, NODE, &[Code::MemberRefused, Code::KeyTooLong]],
 }];
 
 pub const ROOT: &[ApiOperation] = &[ApiOperation {
@@ -681,7 +685,7 @@ pub const STATUS: &[ApiOperation] = &[ApiOperation {
         "The status",
         &[(media::JSON, BodyShape::Json(of::<health::NodeStatus>))],
     )],
-    problems: &[NODE],
+    problems: &[PARAMETERS, NODE],
 }];
 
 pub const METRICS: &[ApiOperation] = &[ApiOperation {
@@ -695,7 +699,7 @@ pub const METRICS: &[ApiOperation] = &[ApiOperation {
         "OpenMetrics if the client accepts it, otherwise the older text format",
         &[(scrape::OPEN_METRICS, BodyShape::Bytes), (scrape::PLAIN, BodyShape::Bytes)],
     )],
-    problems: &[],
+    problems: &[PARAMETERS],
 }];
 
 pub const UI: &[ApiOperation] = &[ApiOperation {

@@ -74,8 +74,11 @@ pub static LIMIT_KEYS: Parameter =
     query("limit", "Maximum number of items, collections and prefixes", up_to::<{ list::LIMIT_MAX }>);
 pub static LIMIT_CHANGES: Parameter =
     query("limit", "Maximum number of keys", up_to::<{ changes::KEYS_MAX }>);
-pub static LIMIT_TRANSACTIONS: Parameter =
-    query("limit", "Maximum number of transactions", up_to::<{ history::LIMIT_MAX }>);
+pub static LIMIT_TRANSACTIONS: Parameter = query(
+    "limit",
+    "Maximum number of transactions; without it, all are listed",
+    up_to::<{ history::LIMIT_MAX }>,
+);
 pub static PREFIX: Parameter = query("prefix", "Only keys that start with these bytes", text);
 pub static DELIMITER: Parameter = query(
     "delimiter",
@@ -111,7 +114,7 @@ pub static CONTEXT: Parameter = header(
     "Policy siblings: the token of the last read; the write replaces the values of that read",
 );
 pub static IDEMPOTENCY_KEY: Parameter =
-    header("Idempotency-Key", "Identifies the batch: if it is sent again, it is not executed again");
+    header("Idempotency-Key", "Identifies the write: this node does not execute it again for ten minutes");
 pub static LAST_EVENT_ID: Parameter =
     header("Last-Event-ID", "Same as `since`; browsers send it when they reconnect");
 pub static BACKUP_PARTITIONS: Parameter = query(

@@ -465,6 +465,7 @@ impl RandomRequests {
                     r#"{"op":"put","key":"c","base64":"/w==","content_type":"image/png"}"#,
                     r#"{"op":"delete","key":"a","if_match":"00000000-0000-8000-8000-000000000000"}"#,
                     r#"{"op":"get","key":"a"}"#,
+                    r#"{"op":"add","key":"a","by":2.5}"#,
                     r#"{"op":"get","key":"a//b"}"#,
                     r#"{"op":"get","key":"corrupt"}"#,
                 ];
