@@ -329,6 +329,25 @@ def use_with_tokens(node, folder, browser):
     browser.screenshots("unreachable")
 
 
+def use_large_store(node, folder, browser):
+    """A conflict shows although the first page of the search is empty. A refused connection gets no form for a token."""
+    process = subprocess.Popen([node, "serve", "--port", "28185", "--node-id", "large", "--data-dir", "large", "--policies", "z/=siblings",
+                                "--log-level", "error"], cwd=folder, stdout=subprocess.DEVNULL)
+    try:
+        eventually("the large node", lambda: http("GET", "http://127.0.0.1:28185/readyz"))
+        rows = "".join(f"k/{number},1\n" for number in range(10_100))
+        subprocess.run([node, "--node", "127.0.0.1:28185", "import", "-"], input=f"key,value\n{rows}z/last,1\nz/last,2\n", text=True,
+                       capture_output=True, check=True)
+        browser.call("Page.navigate", url="http://127.0.0.1:28185/ui")
+        eventually("the last conflict", lambda: "z/last" in (browser.see("document.getElementById('conflicts')?.textContent") or ""))
+        browser.call("Page.navigate", url="http://unknown.localhost:28185/ui")
+        eventually("the refusal", lambda: "cannot use the node" in (browser.see("document.getElementById('verdict')?.textContent") or ""))
+        assert browser.see("document.getElementById('login').hidden")
+    finally:
+        process.kill()
+        process.wait()
+
+
 def main():
     node, pictures = os.path.realpath(sys.argv[1]), os.path.realpath(sys.argv[2]) if len(sys.argv) > 2 else None
     binary = shutil.which("chromium") or shutil.which("chromium-browser") or shutil.which("google-chrome")
@@ -346,6 +365,7 @@ def main():
             browser = Browser(binary, folder, f"{first}/ui", pictures)
             use(browser, nodes)
             use_with_tokens(node, folder, browser)
+            use_large_store(node, folder, browser)
         finally:
             for process in nodes + ([browser.process] if browser else []):
                 process.kill()

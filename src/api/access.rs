@@ -3,6 +3,7 @@
 //! Once a node has tokens, they guard every route except a few that reveal no data. The table of routes gives
 //! each its [`RouteAccess`].
 
+use std::net::IpAddr;
 use std::sync::Arc;
 
 use axum::http::header::{AUTHORIZATION, HOST, ORIGIN};
@@ -11,7 +12,7 @@ use axum::http::{HeaderMap, HeaderValue, Method};
 
 use super::problem::{Code, Problem};
 use crate::model::key;
-use crate::store::{Grant, TokenScope, Tokens};
+use crate::store::{Grant, PLAIN_REFUSAL, Store, TokenScope, Tokens};
 
 /// Longest accepted token, in bytes.
 const TOKEN_BYTES_MAX: usize = 256;
@@ -49,6 +50,23 @@ impl Tokens {
     pub fn grant_token(&self, token: Option<&[u8]>) -> Result<Arc<Grant>, Problem> {
         Ok(self.authenticate(token)?)
     }
+}
+
+/// Request extension: the address of a client that [needs TLS](Tokens::needs_tls), and has none.
+#[derive(Clone, Copy)]
+pub(super) struct PlainClient(pub IpAddr);
+
+/// Takes all rights from a [`PlainClient`]. It is also refused without a token, so that it can ask before it sends one.
+pub(super) fn refuse_plain(
+    store: &Store,
+    parts: &Parts,
+    grant: Result<Arc<Grant>, Problem>,
+) -> Result<Arc<Grant>, Problem> {
+    let Some(PlainClient(client)) = parts.extensions.get() else { return grant };
+    if let Some(name) = grant.as_ref().ok().and_then(|grant| grant.name()) {
+        store.tokens().plain.report(name, *client, store.uptime());
+    }
+    Err(Problem::new(Code::Forbidden, PLAIN_REFUSAL))
 }
 
 /// The token that a route requires. Unless a variant says otherwise, the method decides between `read` and `write`.

@@ -6,6 +6,7 @@ use http_body_util::BodyExt;
 
 use super::*;
 use crate::api::testbed::{Bed, problem};
+use crate::http::server::{ConnectionInfo, RequestHandler};
 use crate::store::{TokensError, new_token, token_hash as hash};
 
 const READER: &str = "reader-token";
@@ -116,6 +117,8 @@ fn an_invalid_line_of_a_tokens_file_is_named_with_the_reason() {
     assert_eq!(error("ci read 00").1, "the hash must have 64 hexadecimal digits");
     let twice = line("ci", "read", "a", "") + &line("ci", "read", "b", "");
     assert_eq!(error(&twice).1, "the name ci is used twice");
+    let twice = line("till", "write", "a", "shop/") + &line("prices", "read", "a", "prices/");
+    assert!(error(&twice).1.starts_with("this is the token of till again"));
 }
 
 #[test]
@@ -130,6 +133,8 @@ fn a_new_token_matches_its_line() {
     assert_eq!(grant.name(), Some("ci"));
     assert!(grant.check_keys(b"cart/1").is_ok() && grant.check_keys(b"other").is_err());
     assert!(new_token("ci", "fly", "", [7; 32]).is_err());
+    assert!(new_token("#ci", "read", "", [7; 32]).is_err(), "its line would be a comment");
+    assert!(new_token("ci", "read", " ", [7; 32]).is_err(), "its line would have no prefix");
     assert!(!line.contains(&token));
 }
 
@@ -234,5 +239,39 @@ async fn a_collection_needs_the_rights_for_its_key() {
         (CART, "POST /collections/%2Fcart/x", 400),
     ] {
         assert_eq!(status(&bed, token, line).await, expected, "{line}");
+    }
+}
+
+#[tokio::test]
+async fn another_host_without_tls_is_refused_until_a_setting_allows_it() {
+    let bed = guarded();
+    let status = async |path: &str, header: &str, value: &str| {
+        let request = Request::get(path).header("host", "node1").header(header, value);
+        let connection = ConnectionInfo::new(([192, 0, 2, 7], 4000).into());
+        bed.router.handle(&mut request.body(Body::empty()).unwrap(), &connection).await.status().as_u16()
+    };
+    let bearer = format!("Bearer {READER}");
+    let with_parameter = format!("/v1/kv/a?token={READER}");
+    let ways = [
+        ("/kv/a", "authorization", bearer.as_str()),
+        ("/collections/a", "authorization", &bearer),
+        ("/v1/kv/a", "x-consul-token", READER),
+        (&with_parameter, "accept", "*/*"),
+    ];
+    let problems =
+        async || bed.send("GET /status", &[("authorization", &bearer)], "").await.text().to_owned();
+
+    assert_eq!(status("/livez", "accept", "*/*").await, 200);
+    assert_eq!(status("/kv/a", "accept", "*/*").await, 403);
+    assert_eq!(status("/kv/a", "authorization", "Bearer guess").await, 403);
+    assert!(!problems().await.contains("without TLS"), "a stranger cannot change the verdict");
+    for (path, header, value) in ways {
+        assert_eq!(status(path, header, value).await, 403, "{path}");
+    }
+    assert!(problems().await.contains("the token reader came from 192.0.2.7 without TLS"));
+
+    bed.state.app.tokens.plain.allow(true);
+    for (path, header, value) in ways {
+        assert_eq!(status(path, header, value).await, 404, "{path}");
     }
 }

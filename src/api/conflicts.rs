@@ -1,7 +1,8 @@
 //! `GET /conflicts`: keys that may need a person's attention. These are concurrent values, forked histories,
 //! histories with discarded transactions, open polls, orphaned versions, and corrupt records.
 //!
-//! A page is bounded in rows and time; the next one continues with `start=` from `next`.
+//! A page is bounded in rows and time; the next one continues with `start=` from `next`. So a page without items may
+//! have a `next`. Orphaned versions have another order, and continue with `orphaned_start=` from `orphaned_next`.
 
 use std::sync::Arc;
 
@@ -28,12 +29,15 @@ pub const LIMIT_MAX: usize = 1000;
 #[derive(Default, Serialize, JsonSchema)]
 pub(super) struct Conflicts {
     items: Vec<KeyInConflict>,
-    /// Versions that returned from an old disk or backup and could be deleted data. Only on the first page.
+    /// Versions that returned from an old disk or backup and could be deleted data. Not on a page with `start`.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     orphaned: Vec<OrphanedVersion>,
-    /// Whether there are further orphaned versions; `GET /export?orphaned=true` returns all of them.
+    /// Whether there are further orphaned versions.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     orphaned_truncated: bool,
+    /// The `orphaned_start` of the page with the further ones.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    orphaned_next: Option<String>,
     /// The `start` of the next page; `null` on the last page.
     next: Option<String>,
 }
@@ -87,26 +91,44 @@ pub async fn conflicts(
     State(state): State<Arc<ApiState>>,
     request: HttpRequest,
 ) -> Result<Response, Problem> {
-    let params = Params::parse(request.uri().query(), &["prefix", "start", "limit"])?;
+    let params = Params::parse(request.uri().query(), &["prefix", "start", "limit", "orphaned_start"])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
     let start = params::key_part(&params, "start")?;
     let limit = params::limit(&params, LIMIT, LIMIT_MAX)?;
-    let polls = state.store.open_polls(prefix.clone()).await?;
+    let invalid = || {
+        params::bad("orphaned_start= must be the `orphaned_next` of an earlier page, without start=".into())
+    };
+    let position = |text| OrphanPosition::parse(text).filter(|_| start.is_none()).ok_or_else(invalid);
+    let orphaned_start = params.text("orphaned_start")?.map(position).transpose()?;
+    let mut page = match orphaned_start {
+        None => keys_in_conflict(&state, &prefix, start.as_deref(), limit).await?,
+        Some(_) => Conflicts::default(),
+    };
+    if start.is_none() {
+        let (orphaned, rest) = state.store.orphans(prefix, orphaned_start.unwrap_or_default(), None).await?;
+        page.orphaned = orphaned.iter().map(OrphanedVersion::of).collect();
+        page.orphaned_truncated = rest.is_some();
+        page.orphaned_next = rest.map(OrphanPosition::text);
+    }
+    Ok(json(&old_names::http::with_fields(old_names::http::CONFLICTS, &page)))
+}
+
+async fn keys_in_conflict(
+    state: &ApiState,
+    prefix: &[u8],
+    start: Option<&[u8]>,
+    limit: usize,
+) -> Result<Conflicts, Problem> {
+    let polls = state.store.open_polls(prefix.to_vec()).await?;
     let add = move |items: &mut Vec<KeyInConflict>, row: KeyRow| {
         let poll = polls.binary_search_by(|poll| poll.key.cmp(&row.key)).ok().map(|at| &polls[at]);
         items.extend(conflict(&row, poll));
         Visit::until(items.len() >= limit)
     };
-    let span = KeySpan::prefix(&prefix).starting_at(start.as_deref());
+    let span = KeySpan::prefix(prefix).starting_at(start);
     let scanned = state.store.scan_page(span, false, Vec::new(), add).await?;
     let next = scanned.next.map(|(_, key)| key.to_string());
-    let mut page = Conflicts { items: scanned.found, next, ..Conflicts::default() };
-    if start.is_none() {
-        let (orphaned, rest) = state.store.orphans(prefix, OrphanPosition::default(), None).await?;
-        page.orphaned = orphaned.iter().map(OrphanedVersion::of).collect();
-        page.orphaned_truncated = rest.is_some();
-    }
-    Ok(json(&old_names::http::with_fields(old_names::http::CONFLICTS, &page)))
+    Ok(Conflicts { items: scanned.found, next, ..Conflicts::default() })
 }
 
 impl OrphanedVersion {

@@ -48,6 +48,13 @@ async fn orphaned_versions_are_listed_by_prefix_up_to_a_limit() {
     let all = bed.ask("GET /conflicts").await.json();
     assert!(all["orphaned"].as_array().unwrap().len() >= 1_000, "{all}");
     assert_eq!(all["orphaned_truncated"], json!(true));
+
+    let next = all["orphaned_next"].as_str().unwrap();
+    let rest = bed.ask(&format!("GET /conflicts?orphaned_start={next}")).await.json();
+    let keys = [&all, &rest].into_iter().flat_map(|page| page["orphaned"].as_array().unwrap());
+    let keys: Vec<_> = keys.map(|version| version["key"].as_str().unwrap()).collect();
+    assert_eq!((keys.len(), std::collections::BTreeSet::from_iter(&keys).len()), (1_100, 1_100));
+    assert_eq!(rest["orphaned_next"], json!(null));
 }
 
 #[tokio::test]

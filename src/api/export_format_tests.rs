@@ -74,5 +74,5 @@ async fn a_history_of_format_1_waits_for_the_second_cluster_level() {
     );
     let level = &bed.ask("GET /status").await.json()["level"];
     let shown = json!([level["current"], level["supported"], level["held_at"], level["lagging"][0]]);
-    assert_eq!(shown, json!([1, 10, 1, "node1"]));
+    assert_eq!(shown, json!([1, 11, 1, "node1"]));
 }

@@ -90,12 +90,13 @@ impl Examination {
 }
 
 pub(super) async fn surroundings(state: &ApiState, members: &[MemberView]) -> Result<Surroundings, Problem> {
+    let refused_token = state.app.tokens.plain.problem(state.store.uptime());
     Ok(Surroundings {
         seeds: state.unreachable_seeds(members),
         // Probes also answer while the node reopens its disk.
         differing_settings: state.store.differing_settings().ok().flatten(),
         placement_problems: state.store.placement_problems().await?,
-        refused_clients: state.store.redis_pool().problem(state.store.uptime()),
+        refused_clients: refused_token.or_else(|| state.store.redis_pool().problem(state.store.uptime())),
     })
 }
 

@@ -85,7 +85,7 @@ fn authorize(state: &ApiState, request: &mut Request, route: &Route) -> Result<(
     let (mut parts, body) = std::mem::take(request).into_parts();
     let is_public = route.access == auth::RouteAccess::Public;
     let has_tokens = !state.app.tokens.is_empty();
-    let grant = match has_tokens.then(|| grant(state, &parts)) {
+    let grant = match has_tokens.then(|| auth::refuse_plain(&state.store, &parts, grant(state, &parts))) {
         Some(Err(_)) if is_public => None,
         grant => grant.transpose()?,
     };

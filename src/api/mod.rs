@@ -26,6 +26,7 @@ mod consul_txn;
 mod context;
 mod events;
 mod explain;
+mod export_ends;
 mod export_format;
 mod health;
 mod history;
@@ -37,6 +38,7 @@ mod links;
 mod lines;
 mod list;
 mod media;
+mod member_proof;
 mod merkle;
 mod metrics;
 mod middleware;
@@ -94,6 +96,8 @@ pub use crate::old_names::api_state::{KeyChanges, Records};
 pub use crate::store::{
     Grant, SharedReader, TTL_MAX, TokenScope, Tokens, TokensError, new_token, prefix_range, random_text,
 };
+pub(crate) use export_ends::{BEGINS_EXPORT, ENDS_EXPORT, ExportEnds};
+pub(crate) use member_proof::PROOF_PATH;
 pub use problem::{Code, Problem};
 pub(crate) use restore::RestoreSummary;
 use routes::{KEY_ROUTE, OPENAPI_PATH, ROUTES, RouteGroup};
@@ -121,6 +125,11 @@ pub struct ApiRouter {
 /// whose layers allocate memory for each request.
 impl RequestHandler for ApiRouter {
     async fn handle(&self, request: &mut Request, connection: &ConnectionInfo) -> Response {
+        if let Some(client) =
+            connection.plain_client().filter(|client| self.state.app.tokens.needs_tls(*client))
+        {
+            request.extensions_mut().insert(access::PlainClient(client));
+        }
         let has_key = request.uri().path().strip_prefix("/kv/").is_some_and(|key| !key.is_empty());
         if !has_key
             || !matches!(*request.method(), Method::GET | Method::PUT)

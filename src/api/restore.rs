@@ -9,6 +9,7 @@ use axum::extract::{Request as HttpRequest, State};
 use axum::response::Response;
 use futures_util::future::join_all;
 
+use super::export_ends::ExportEnds;
 use super::export_format::ImportFormats;
 use super::media::json;
 use super::params::Params;
@@ -26,10 +27,13 @@ const PART_KEYS_MAX: usize = 256;
 /// A part is complete once its lines have this many bytes.
 const PART_BYTES: usize = 2 << 20;
 
-/// `POST /restore?overwrite=`: an error names its line or key. Other keys may have been written by then.
+/// `POST /restore?overwrite=&partial=`: an error names its line or key. Other keys may have been written by then.
 pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    let overwrites = Params::parse(parts.uri.query(), &["overwrite"])?.switch("overwrite")?;
+    let params = Params::parse(parts.uri.query(), &["overwrite", "partial"])?;
+    let overwrites = params.switch("overwrite")?;
+    let may_be_partial = params.switch("partial")?;
+    let mut ends = ExportEnds::default();
     let (mut lines, mut formats) = (BodyLines::new(body), ImportFormats::default());
     let (mut summary, mut part, mut bytes, mut number) = (RestoreSummary::default(), Vec::new(), 0, 0_u64);
     let mut collections = CollectionRestore::new(overwrites);
@@ -41,6 +45,7 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         }
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {number}: {what}"));
         let exported: ExportedKey = serde_json::from_slice(line).map_err(|error| bad(error.to_string()))?;
+        exported.count_marks(&mut ends);
         let record = exported.into_record(&state.store, &mut formats).map_err(bad)?;
         let row = KeyRow::of(record, &state.app.info.policies, state.store.now().0);
         if !row.policy.has_causality_tokens() && row.versions().len() > 1 && row.values_to_restore().len() > 1
@@ -62,6 +67,7 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
     }
     write_part(&state, part, overwrites, &mut summary).await?;
     collections.flush(&state.store, true, &mut summary).await?;
+    ends.check(may_be_partial)?;
     Ok(json(&summary))
 }
 

@@ -58,6 +58,7 @@ pub(super) static ROUTES: &[Route] = &[
     route("/metrics", NoKeys, Unlimited, described::METRICS, || get(scrape::metrics)),
     route(OPENAPI_PATH, Public, Apart, described::OPENAPI, MethodRouter::new),
     route(peers::PATH, Public, Apart, &[], MethodRouter::new),
+    route(super::member_proof::PROOF_PATH, Public, Unlimited, &[], || get(super::member_proof::proof)),
     route("/v1/kv/", Key, Values, &[], || get(consul::kv).put(consul::kv).delete(consul::kv)),
     route("/v1/kv/{*key}", Key, Values, &[], || get(consul::kv).put(consul::kv).delete(consul::kv)),
     route("/v1/txn", EachOperation, Values, &[], || put(consul_txn::txn)),

@@ -20,6 +20,7 @@ use http_body_util::BodyExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::export_ends::{ExportEnds, ExportMarker};
 use super::export_format::{EXPORT_FORMAT, ImportFormats};
 use super::level::LevelDocument;
 use super::lines::{ExactBytes, NDJSON};
@@ -93,9 +94,21 @@ pub struct ExportedVersion {
     content_type: String,
     #[serde(flatten)]
     value: ExactBytes,
+    /// Set in the first line of an export. An import then requires a version with `ends_export`.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    begins_export: bool,
+    /// Set in the last line of an export.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    ends_export: bool,
 }
 
 impl ExportedKey {
+    pub(super) fn count_marks(&self, ends: &mut ExportEnds) {
+        for version in &self.versions {
+            ends.count(version.begins_export, version.ends_export);
+        }
+    }
+
     /// The key with its versions in the current format.
     pub(super) fn into_record(self, store: &Store, formats: &mut ImportFormats) -> Result<KeyRecord, String> {
         let key = exported_key(&self.key).map_err(|error| error.to_string())?;
@@ -159,6 +172,8 @@ impl ExportedVersion {
             expires_at: version.expires_at.map(|at| at.0),
             content_type: version.content_type.clone(),
             value: ExactBytes::of(&version.value),
+            begins_export: false,
+            ends_export: false,
         }
     }
 
@@ -202,7 +217,8 @@ pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         false => ExportPosition::Records(KeySpan::prefix(&prefix)),
     };
     state.store.finish_removals().await?;
-    let mut export = Export { store: state.store.clone(), next: Some(after) };
+    let mut export =
+        Export { store: state.store.clone(), next: Some(after), marker: ExportMarker::default() };
     // The first part is read before the response begins, so that a node that cannot export says why.
     let first = export.chunk().await?;
     let rest = futures_util::stream::try_unfold(export, |mut export| async {
@@ -218,6 +234,7 @@ struct Export {
     store: Store,
     /// `None` at the end.
     next: Option<ExportPosition>,
+    marker: ExportMarker,
 }
 
 /// The part of an export that is left.
@@ -244,6 +261,7 @@ impl Export {
                     self.next = rest.map(|rest| ExportPosition::Orphaned(prefix, rest));
                 }
             }
+            lines = self.marker.pass(lines, self.next.is_none());
         }
         Ok(Some(lines.into()))
     }
@@ -283,11 +301,12 @@ pub struct ImportSummary {
     malformed: u64,
 }
 
-/// `POST /import`: stores the lines of an export as they arrive. An error names its line. Earlier lines may
+/// `POST /import?partial=`: stores the lines of an export as they arrive. An error names its line. Earlier lines may
 /// have been stored by then, and the whole import can be repeated.
 pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
     let (parts, body) = request.into_parts();
-    Params::parse(parts.uri.query(), &[])?;
+    let may_be_partial = Params::parse(parts.uri.query(), &["partial"])?.switch("partial")?;
+    let mut ends = ExportEnds::default();
     let mut lines = BodyLines::new(body);
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
@@ -301,6 +320,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         }
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {}: {what}", summary.lines));
         let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
+        line.count_marks(&mut ends);
         let key = exported_key(&line.key).map_err(|error| bad(error.to_string()))?;
         if !level.has(Feature::Collections) && key.row_part().is_some() {
             level = Feature::Collections.level();
@@ -347,6 +367,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         }
     }
     state.import(&mut part, &mut summary).await?;
+    ends.check(may_be_partial)?;
     Ok(json(&old_names::http::with_fields(old_names::http::IMPORT, &summary)))
 }
 

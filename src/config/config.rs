@@ -45,6 +45,7 @@ pub struct Config {
     pub max_cluster_level: Option<ClusterLevel>,
     pub tokens_file: Option<PathBuf>,
     pub insecure_clients: bool,
+    pub(crate) insecure_tokens: bool,
     pub host_names: Vec<String>,
     pub tls_certificate: Option<PathBuf>,
     pub tls_key: Option<PathBuf>,
@@ -215,6 +216,15 @@ impl Config {
                     .into(),
             );
         }
+        if self.tokens_file.is_some() && self.tls().is_none() && !self.bind_address.is_loopback() {
+            warnings.push(match self.insecure_tokens {
+                true => "insecure_tokens is set: everybody who can read the traffic of clients gets their tokens".into(),
+                false => "clients on other hosts are refused, because their tokens would cross the network in plain text: \
+                          set tls_certificate, tls_key and tls_authority, or insecure_tokens: true if a proxy or the \
+                          network encrypts their connections"
+                    .into(),
+            });
+        }
         if self.insecure_peers {
             warnings.push(
                 "insecure_peers is set: everybody who can connect to this port can join the cluster without a secret"
@@ -267,6 +277,7 @@ impl ConfigDraft {
             max_cluster_level: None,
             tokens_file: None,
             insecure_clients: false,
+            insecure_tokens: false,
             host_names: Vec::new(),
             tls_certificate: None,
             tls_key: None,

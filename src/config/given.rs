@@ -36,6 +36,29 @@ impl GivenValue {
         self.texts.iter().map(|text| self.parse(text, &parse)).collect()
     }
 
+    /// Parses a list of names with their values. Each name, which errors call `noun`, may stand once.
+    pub fn pairs<N: PartialEq, V>(
+        &self,
+        noun: &str,
+        parse: impl Fn(&str) -> Result<(N, V), String>,
+    ) -> Result<Vec<(N, V)>, ConfigError> {
+        let pairs = self.each(parse)?;
+        for (at, (name, _)) in pairs.iter().enumerate() {
+            if let Some(first) = pairs[..at].iter().position(|(earlier, _)| earlier == name) {
+                let [first, second] = [first, at].map(|at| &self.texts[at].text);
+                return Err(
+                    self.invalid(format!("`{first}` and `{second}` have the same {noun}; keep one of them"))
+                );
+            }
+        }
+        Ok(pairs)
+    }
+
+    /// Whether both have the same texts.
+    pub fn says_the_same(&self, other: &GivenValue) -> bool {
+        self.texts.iter().map(|it| &it.text).eq(other.texts.iter().map(|it| &it.text))
+    }
+
     /// Creates the error for a list that is invalid although each of its items is valid.
     pub fn invalid(&self, reason: String) -> ConfigError {
         let snippet = self.texts.first().map_or(String::new(), |text| text.snippet.clone());

@@ -196,7 +196,9 @@ pub const KEYS: &[ConfigKey] = &[
         about: "PREFIX=SIZE, such as cache/=2GiB: beyond this size, keys with a deadline are evicted, the nearest first",
         list: true,
         sets: &[],
-        set: |draft, given| given.each(values::cache_limit).map(|limits| draft.config.cache_limits = limits),
+        set: |draft, given| {
+            given.pairs("prefix", values::cache_limit).map(|limits| draft.config.cache_limits = limits)
+        },
         show: |config| {
             let limits =
                 config.cache_limits.iter().filter_map(|limit| quoted(values::cache_limit_text(limit)));
@@ -244,6 +246,14 @@ pub const KEYS: &[ConfigKey] = &[
         sets: &[],
         set: |draft, given| given.one(values::boolean).map(|yes| draft.config.insecure_clients = yes),
         show: |config| Some(config.insecure_clients.to_string()),
+    },
+    ConfigKey {
+        name: "insecure_tokens",
+        about: "Take tokens from other hosts without TLS, as behind a proxy that ends it [default: false]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.insecure_tokens = yes),
+        show: |config| Some(config.insecure_tokens.to_string()),
     },
     ConfigKey {
         name: "host_names",
@@ -461,7 +471,7 @@ pub const KEYS: &[ConfigKey] = &[
         list: true,
         sets: &[],
         set: |draft, given| {
-            draft.config.labels = given.each(placement_text::label)?.into_iter().collect();
+            draft.config.labels = given.pairs("label", placement_text::label)?.into_iter().collect();
             check_labels(&draft.config.labels).map_err(|error| given.invalid(error.to_string()))
         },
         show: |config| {

@@ -58,7 +58,7 @@ impl Config {
     /// chooses one, and [`Server::address`](crate::Server::address) tells it.
     ///
     /// # Errors
-    /// A key is unknown, a value is invalid, or two settings contradict each other.
+    /// A key is unknown or has two values, a value is invalid, or two settings contradict each other.
     pub fn from_settings<'a>(
         settings: impl IntoIterator<Item = (&'a str, &'a str)>,
     ) -> Result<Config, ConfigError> {
@@ -108,6 +108,10 @@ impl Config {
 fn apply(draft: &mut ConfigDraft, mut values: Vec<GivenValue>) -> Result<(), ConfigError> {
     let position = |name: &str| KEYS.iter().position(|key| key.name == name);
     values.sort_by_key(|given| position(given.key));
+    let contradicts = |pair: &&[GivenValue]| pair[0].key == pair[1].key && !pair[0].says_the_same(&pair[1]);
+    if let Some([first, second]) = values.windows(2).find(contradicts) {
+        return Err(second.invalid(format!("{} has given it another value; keep one of them", first.place)));
+    }
     for given in values {
         let key = keys::find(given.key).expect("sources only return known keys");
         (key.set)(draft, &given)?;

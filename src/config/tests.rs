@@ -26,8 +26,8 @@ fn reference() -> String {
     let mut text = String::from(
         "# Configuration\n\nA test generates this page from the table in `src/config/keys.rs`.\n\n\
          `reknit serve [CONFIG.yaml] [--key value]…`. Each key is also a variable and a flag. Flags take precedence over \
-         variables,\nvariables over the file, and the file over defaults. An unknown key or an invalid value is an error that \
-         names its place.\nA duration has a unit: `1500ms`, `1m30s`, `30d`. [Files](files.md) lists encodings and size limits.\n\n\
+         variables,\nvariables over the file, and the file over defaults. An unknown key, an invalid value, and a key, label or prefix\nthat stands twice in one source are errors that \
+         name their place.\nA duration has a unit: `1500ms`, `1m30s`, `30d`. [Files](files.md) lists encodings and size limits.\n\n\
          - `--print-config` prints every value with its source.\n\
          - `--check-config` also tries the tokens, secrets, certificates, ports, the stored data and the backup of \
          `--restore`. It changes\n  nothing, and works beside a running node: a port in use is only a warning, and so is data \
@@ -334,7 +334,10 @@ fn a_node_that_listens_on_all_interfaces_and_joins_only_dials_out() {
 fn clients_on_other_hosts_require_tokens_or_an_explicit_setting() {
     let file = "bind_address: 192.168.1.10\n";
     assert!(load(file, &[], &[]).unwrap_err().contains("set tokens_file"));
-    assert!(load(file, &[], &[("tokens-file", "tokens")]).unwrap().warnings().is_empty());
+    let warnings = |more: &str| load(&format!("{file}tokens_file: t\n{more}"), &[], &[]).unwrap().warnings();
+    assert!(warnings("tls_certificate: c\ntls_key: k\ntls_authority: a\n").is_empty());
+    assert!(warnings("")[0].contains("are refused") && warnings("")[0].contains("insecure_tokens: true"));
+    assert!(warnings("insecure_tokens: true\n")[0].starts_with("insecure_tokens is set"));
     assert_eq!(load(file, &[], &[("insecure-clients", "true")]).unwrap().warnings().len(), 1);
 }
 
@@ -462,9 +465,8 @@ fn an_address_that_no_peer_can_have_is_refused() {
 }
 
 #[test]
-fn the_placeholder_of_the_kubernetes_manifest_is_no_secret() {
-    let manifest = include_str!("../../deploy/kubernetes.yaml");
-    let placeholder = manifest.lines().find_map(|line| line.trim().strip_prefix("cluster-secret: ")).unwrap();
+fn the_placeholder_of_an_earlier_kubernetes_manifest_is_no_secret() {
+    let placeholder = "REPLACE-THIS-WITH-A-LONG-RANDOM-TEXT";
 
     assert!(flag("cluster-secret", placeholder).unwrap_err().contains("placeholder"));
 }
@@ -521,4 +523,22 @@ fn a_rule_with_tags_has_two_forms_and_needs_the_fifth_level() {
     assert!(
         load(&format!("{file}\nmax_cluster_level: 4"), &[], &[]).unwrap_err().contains("cluster level 5")
     );
+}
+
+#[test]
+fn a_setting_label_or_prefix_that_stands_twice_is_refused() {
+    for (key, list) in [
+        ("labels", "site=north,site=south"),
+        ("cache_limits", "c/=1MiB,/c/=2MiB"),
+        ("policies", "c/=counter,c%2F=siblings"),
+        ("placement", "c/=2x1,c/=4x1"),
+    ] {
+        let error = load("", &[], &[(key, list)]).unwrap_err();
+        assert!(error.contains(key), "{error}");
+    }
+    assert!(load("labels: {site: north, site: south}\n", &[], &[]).unwrap_err().contains("repeated"));
+    let error = load("", &[("REKNIT_PORT", "1"), ("REKNIT_port", "2")], &[]).unwrap_err();
+    assert_eq!(error, "REKNIT_port: port: REKNIT_PORT has given it another value; keep one of them");
+    assert!(Config::from_settings([("node_id", "a"), ("node-id", "b")]).is_err());
+    assert!(Config::from_settings([("node_id", "a"), ("node_id", "a")]).is_ok());
 }

@@ -34,7 +34,7 @@ const SECRET_BYTES_MIN: usize = 32;
 const SECRET_DIFFERENT_BYTES_MIN: usize = 8;
 /// Maximum length of the secret, in bytes.
 const SECRET_BYTES_MAX: usize = 1024;
-/// The start of the placeholder in `deploy/kubernetes.yaml`.
+/// The start of a placeholder that copies of `deploy/kubernetes.yaml` have had.
 const SECRET_PLACEHOLDER: &str = "REPLACE-THIS";
 /// Minimum of `memory`, in bytes.
 pub(super) const MEMORY_MIN: usize = 96 << 20;

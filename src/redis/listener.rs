@@ -8,7 +8,7 @@ use std::sync::atomic::Ordering::Relaxed;
 use std::time::Duration;
 
 use socket2::{SockRef, TcpKeepalive};
-use tokio::io::AsyncWriteExt;
+use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
@@ -18,12 +18,15 @@ use super::connection;
 use super::session::RedisService;
 use super::shared::RedisSettings;
 use crate::driver::tokio_world::Tls;
-use crate::store::Store;
+use crate::store::{PLAIN_REFUSAL, Store};
 
 /// Pause after the kernel refused to accept a connection, for example for lack of file descriptors.
 const ACCEPT_RETRY: Duration = Duration::from_millis(200);
 /// Maximum time for a TLS handshake.
 const HANDSHAKE_TIMEOUT: Duration = Duration::from_secs(10);
+/// A client that lacks TLS has this many bytes and words searched for its token.
+const FIRST_BYTES_MAX: usize = 4096;
+const FIRST_WORDS_MAX: usize = 32;
 /// Maximum time for commands in progress to finish after a shutdown.
 const DRAIN_TIMEOUT: Duration = Duration::from_secs(10);
 /// The kernel probes a client that is silent for this time, and then at this interval. It closes the connection of one
@@ -106,8 +109,24 @@ async fn refuse(mut stream: TcpStream) {
     let _ = timeout(ACCEPT_RETRY, stream.write_all(b"-ERR max number of clients reached\r\n")).await;
 }
 
+/// Ends a connection whose token others could read, as Redis does in its protected mode.
+async fn refuse_plain(store: &Store, mut stream: TcpStream, address: SocketAddr) -> io::Result<()> {
+    let mut first = vec![0; FIRST_BYTES_MAX];
+    let count = timeout(HANDSHAKE_TIMEOUT, stream.read(&mut first)).await.unwrap_or(Ok(0))?;
+    let words = first[..count].split(u8::is_ascii_whitespace).filter(|word| !word.is_empty());
+    let grant = words.take(FIRST_WORDS_MAX).find_map(|word| store.tokens().authenticate(Some(word)).ok());
+    if let Some(name) = grant.as_ref().and_then(|grant| grant.name()) {
+        store.tokens().plain.report(name, address.ip(), store.uptime());
+    }
+    stream.write_all(format!("-DENIED {PLAIN_REFUSAL}\r\n").as_bytes()).await
+}
+
 impl RedisServer {
     async fn run(&self, stream: TcpStream, address: SocketAddr) -> io::Result<()> {
+        let store = &self.service.0.store;
+        if self.tls.is_none() && store.tokens().needs_tls(address.ip()) {
+            return Box::pin(refuse_plain(store, stream, address)).await;
+        }
         // Replies are written whole, so Nagle's algorithm would only delay them.
         stream.set_nodelay(true)?;
         SockRef::from(&stream)

@@ -74,6 +74,7 @@ impl NodeProcess {
         redis_listener: Option<TcpListener>,
     ) -> Result<NodeProcess, ServerError> {
         let tokens = read_tokens(config)?;
+        tokens.plain.allow(config.insecure_tokens);
         let tls = config.read_tls().map_err(|error| ServerError::start("read the certificates", error))?;
         let secrets = config.cluster_secrets();
         let secrets = secrets.map_err(|error| ServerError::start("read the cluster secret", error))?;

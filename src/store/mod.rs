@@ -46,6 +46,8 @@ mod notices;
 mod options;
 mod orphans;
 mod placed_reads;
+#[cfg(feature = "server")]
+mod plain_tokens;
 mod polls;
 mod prefix_delete;
 mod random_key;
@@ -100,6 +102,8 @@ pub(crate) use key_edit::{LiveValue, NumberIncrement};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
 pub use options::{ListOptions, Mutation, ReadOptions};
 pub(crate) use orphans::OrphanPosition;
+#[cfg(feature = "server")]
+pub(crate) use plain_tokens::PLAIN_REFUSAL;
 pub(crate) use polls::OpenPoll;
 pub(crate) use read::{LiveValues, QuorumRead, READ_PATIENCE};
 pub(crate) use remote_call::{Holder, RemoteError};

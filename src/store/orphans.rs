@@ -3,7 +3,7 @@
 use super::disk;
 use super::error::StoreError;
 use super::state::Store;
-use crate::model::{Dot, Entry, PartitionId};
+use crate::model::{Dot, Entry, Origin, PartitionId};
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows;
 
@@ -17,6 +17,27 @@ const BATCH: usize = 4;
 /// A partition, and the last orphaned version that was read of it.
 #[derive(Clone, Copy, Default)]
 pub(crate) struct OrphanPosition(PartitionId, Option<Dot>);
+
+impl OrphanPosition {
+    /// The position as a cursor for clients.
+    pub(crate) fn text(self) -> String {
+        let after = self.1.map_or(String::new(), |dot| format!("-{:x}-{:x}", dot.origin.0, dot.seq));
+        format!("{:x}{after}", self.0.0)
+    }
+
+    /// The reverse of [`OrphanPosition::text`].
+    pub(crate) fn parse(text: &str) -> Option<OrphanPosition> {
+        let numbers: Option<Vec<u64>> =
+            text.split('-').map(|part| u64::from_str_radix(part, 16).ok()).collect();
+        match numbers?[..] {
+            [partition] => Some(OrphanPosition(PartitionId(partition), None)),
+            [partition, origin, seq] => {
+                Some(OrphanPosition(PartitionId(partition), Some(Dot { origin: Origin(origin), seq })))
+            }
+            _ => None,
+        }
+    }
+}
 
 impl Store {
     /// The next orphaned versions of keys with a prefix, and the position after them unless they are the last ones.

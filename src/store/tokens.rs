@@ -2,6 +2,7 @@
 //! authenticate each other with the cluster's secret instead.
 
 use std::fmt;
+use std::net::IpAddr;
 use std::path::Path;
 use std::sync::{Arc, LazyLock};
 
@@ -10,6 +11,7 @@ use subtle::ConstantTimeEq;
 use tokio_util::sync::CancellationToken;
 
 use super::error::{Cause, StoreError};
+use super::plain_tokens::PlainTokens;
 use crate::model::{key, key_space};
 
 /// Maximum number of tokens of a node.
@@ -55,7 +57,10 @@ pub enum TokensError {
 
 /// The tokens of a node. Clones share them.
 #[derive(Clone, Debug, Default)]
-pub struct Tokens(Arc<ArcSwap<Vec<BearerToken>>>);
+pub struct Tokens {
+    known: Arc<ArcSwap<Vec<BearerToken>>>,
+    pub(crate) plain: Arc<PlainTokens>,
+}
 
 /// The rights of a caller. On a node without tokens, everybody has all rights.
 #[derive(Clone, Debug)]
@@ -92,14 +97,14 @@ impl Tokens {
         if tokens.is_empty() {
             return Err(TokensError::Empty(name));
         }
-        let (current, mut revoked) = (self.0.load_full(), Vec::new());
+        let (current, mut revoked) = (self.known.load_full(), Vec::new());
         for old in current.iter() {
             match tokens.iter_mut().find(|new| new.is_same(old)) {
                 Some(new) => new.grant = old.grant.clone(),
                 None => revoked.push(&old.grant.revoked),
             }
         }
-        self.0.store(Arc::new(tokens));
+        self.known.store(Arc::new(tokens));
         revoked.into_iter().for_each(CancellationToken::cancel);
         Ok(())
     }
@@ -109,12 +114,17 @@ impl Tokens {
     /// # Errors
     /// The number of the first invalid line, and what is wrong with it.
     pub fn parse(text: &str) -> Result<Tokens, (usize, String)> {
-        Ok(Tokens(Arc::new(ArcSwap::from_pointee(parse(text)?))))
+        Ok(Tokens { known: Arc::new(ArcSwap::from_pointee(parse(text)?)), plain: Arc::default() })
     }
 
     /// Whether the node has no tokens, so that everybody has all rights.
     pub fn is_empty(&self) -> bool {
-        self.0.load().is_empty()
+        self.known.load().is_empty()
+    }
+
+    /// Whether a client at this address is refused without TLS, because it needs a token that others could read.
+    pub(crate) fn needs_tls(&self, client: IpAddr) -> bool {
+        self.plain.refuses(client) && !self.is_empty()
     }
 
     /// The rights that a token gives. Without a token, a client has rights only on a node without tokens.
@@ -122,7 +132,7 @@ impl Tokens {
     /// # Errors
     /// The token is missing or unknown.
     pub(crate) fn authenticate(&self, token: Option<&[u8]>) -> Result<Arc<Grant>, StoreError> {
-        let tokens = self.0.load();
+        let tokens = self.known.load();
         if tokens.is_empty() {
             return Ok(Grant::everything());
         }
@@ -149,6 +159,15 @@ fn parse(text: &str) -> Result<Vec<BearerToken>, (usize, String)> {
             return Err((
                 number,
                 format!("the name {} is used twice", token.grant.name().unwrap_or_default()),
+            ));
+        }
+        if let Some(first) = tokens.iter().find(|known| known.hash == token.hash) {
+            let name = first.grant.name().unwrap_or_default();
+            return Err((
+                number,
+                format!(
+                    "this is the token of {name} again; a token has one line, so create another one for other rights"
+                ),
             ));
         }
         tokens.push(token);
@@ -234,6 +253,12 @@ pub fn new_token(
     prefix: &str,
     random: [u8; 32],
 ) -> Result<(String, String), String> {
+    if name.is_empty() || name.starts_with('#') || name.contains(char::is_whitespace) {
+        return Err("the name must be one word that does not start with `#`".into());
+    }
+    if prefix.contains(char::is_whitespace) {
+        return Err("write a space in the prefix as %20".into());
+    }
     let token = random_text(random);
     let hash = blake3::Hash::from_bytes(hash(token.as_bytes())).to_hex();
     let line = format!("{name} {scopes} {hash} {prefix}").trim_end().to_owned();

@@ -309,7 +309,7 @@ pub const CONFLICTS: &[ApiOperation] = &[ApiOperation {
     method: "get",
     id: "conflicts",
     about: "Lists conflicts, orphaned versions and corrupt records",
-    parameters: &[&PREFIX, &START, &LIMIT_CONFLICTS],
+    parameters: &[&PREFIX, &START, &LIMIT_CONFLICTS, &ORPHANED_START],
     body: None,
     responses: &[ResponseSpec::new(
         200,
@@ -388,7 +388,7 @@ pub const IMPORT: &[ApiOperation] = &[ApiOperation {
     method: "post",
     id: "import",
     about: "Imports the versions of an export that this node has not seen",
-    parameters: &[],
+    parameters: &[&PARTIAL_EXPORT],
     body: Some(RequestBody {
         media_type: NDJSON,
         about: "The lines of an export",
@@ -437,7 +437,7 @@ pub const RESTORE: &[ApiOperation] = &[ApiOperation {
     method: "post",
     id: "restore",
     about: "Writes the values of an export again, as new writes, to keys that have no value",
-    parameters: &[&OVERWRITE],
+    parameters: &[&OVERWRITE, &PARTIAL_EXPORT],
     body: Some(RequestBody {
         media_type: NDJSON,
         about: "The lines of an export",

@@ -91,6 +91,12 @@ pub static REVERSE: Parameter = query("reverse", "Lists keys in descending order
 pub static KEYS_ONLY: Parameter = query("keys_only", "Omits the values", switch);
 pub static PARTIAL: Parameter =
     query("partial", "Leaves out keys that no reachable node holds, and names them in `unserved`", switch);
+pub static PARTIAL_EXPORT: Parameter = query("partial", "Accepts an export that lacks its last line", switch);
+pub static ORPHANED_START: Parameter = query(
+    "orphaned_start",
+    "`orphaned_next` of the previous page; the page then has only orphaned versions",
+    text,
+);
 pub static CURSOR: Parameter =
     query("cursor", "`next` of the previous page; all other parameters must stay the same", text);
 pub static SINCE: Parameter = query("since", "`next` of the last answer, an event id, or `now`", text);

@@ -18,13 +18,14 @@ use crate::api::problem::Code;
 use crate::api::testbed::{Bed, BedSetup, placed};
 use crate::model::{Key, MemberState, Policies, Policy, Strategy};
 
-/// Routes that the document leaves out: aliases, and the route for peers.
-const UNDESCRIBED: [&str; 10] = [
+/// Routes that the document leaves out: aliases, and the routes for peers and their proofs.
+const UNDESCRIBED: [&str; 11] = [
     "/",
     "/kv/",
     "/collections/",
     "/members",
     "/peer",
+    "/peer/proof",
     "/v1/kv/",
     "/v1/kv/{*key}",
     "/v1/txn",

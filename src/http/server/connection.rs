@@ -20,7 +20,7 @@ use tokio_util::sync::CancellationToken;
 use super::activity::Activity;
 use super::body::{DrainOnDrop, PermitBody};
 use super::connection_slot::ConnectionSlot;
-use super::handler::{ConnectionInfo, RequestHandler};
+use super::handler::{ConnectionInfo, LocalAddress, RequestHandler};
 use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::polling::when_woken;
@@ -96,7 +96,8 @@ impl<H: RequestHandler> ClientConnection<H> {
         // neither socket option is essential.
         let _ = stream.set_nodelay(true);
         let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES);
-        let Some(tls) = tls else { return self.serve_http(stream, None).await };
+        let local = stream.local_addr().ok().map(LocalAddress);
+        let Some(tls) = tls else { return self.serve_http(stream, local, None).await };
         let must_close = async { tokio::join!(self.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
         let accepted = tokio::select! {
             biased;
@@ -109,18 +110,24 @@ impl<H: RequestHandler> ClientConnection<H> {
         match accepted {
             Ok(Ok(stream)) => {
                 let certificate = PeerCertificate::of(stream.get_ref().1);
-                self.serve_http(stream, Some(certificate)).await;
+                self.serve_http(stream, local, Some(certificate)).await;
             }
             Ok(Err(error)) => tracing::debug!(remote = %self.remote, "TLS handshake failed: {error}"),
             Err(_) => tracing::debug!(remote = %self.remote, "TLS handshake timed out"),
         }
     }
 
-    async fn serve_http(self, stream: impl Io + 'static, certificate: Option<PeerCertificate>) {
+    async fn serve_http(
+        self,
+        stream: impl Io + 'static,
+        local: Option<LocalAddress>,
+        certificate: Option<PeerCertificate>,
+    ) {
         let ClientConnection { remote, router, limits, pacing, closing, slot, metrics } = self;
         let activity = Activity::new();
         let last_shed = Mutex::new(None::<Shed>);
         let info = ConnectionInfo {
+            local,
             certificate,
             slot: Some(slot),
             closing: closing.clone(),

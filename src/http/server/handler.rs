@@ -1,6 +1,6 @@
 //! The interface between the server and the code that answers requests.
 
-use std::net::SocketAddr;
+use std::net::{IpAddr, SocketAddr};
 
 use axum::Router;
 use axum::extract::{ConnectInfo, Request};
@@ -26,6 +26,7 @@ pub trait RequestHandler: Clone + Send + Sync + 'static {
 #[derive(Debug)]
 pub struct ConnectionInfo {
     pub(super) remote: SocketAddr,
+    pub(super) local: Option<LocalAddress>,
     pub(super) certificate: Option<PeerCertificate>,
     pub(super) slot: Option<ConnectionSlot>,
     /// Cancelled once the connection has to close.
@@ -39,13 +40,23 @@ impl ConnectionInfo {
     pub fn new(remote: SocketAddr) -> ConnectionInfo {
         ConnectionInfo {
             remote,
+            local: None,
             certificate: None,
             slot: None,
             closing: CancellationToken::new(),
             timer: ReusableTimer::default(),
         }
     }
+
+    /// The address of the client, unless the connection has TLS.
+    pub(crate) fn plain_client(&self) -> Option<IpAddr> {
+        self.certificate.is_none().then(|| self.remote.ip())
+    }
 }
+
+/// Request extension: the address at which the server has accepted the connection.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct LocalAddress(pub SocketAddr);
 
 /// Request extension: cancelled once the connection of the request has to close.
 #[derive(Clone, Debug)]
@@ -57,6 +68,9 @@ impl RequestHandler for Router {
         let extensions = request.extensions_mut();
         extensions.insert(ConnectInfo(connection.remote));
         extensions.insert(ConnectionClosing(connection.closing.clone()));
+        if let Some(local) = connection.local {
+            extensions.insert(local);
+        }
         if let Some(slot) = &connection.slot {
             extensions.insert(slot.clone());
         }

@@ -34,6 +34,7 @@ use crate::driver::tokio_world::Tls;
 use connection::ClientConnection;
 pub use connection::ConnectionLimits;
 use connection_slot::ConnectionSlot;
+pub(crate) use handler::LocalAddress;
 pub use handler::{ConnectionInfo, RequestHandler};
 pub(crate) use limits::ResponseMemory;
 pub use limits::{RequestLimiter, RequestLimits, run_to_completion};
