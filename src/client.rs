@@ -4,6 +4,8 @@
 //! connection was established. Otherwise the first node may have stored it, and the second one would store it again.
 
 mod collections;
+mod increment;
+mod token_route;
 
 use std::io::{self, Read};
 use std::time::Duration;
@@ -15,6 +17,7 @@ use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_p
 use ureq::{Agent, Body, SendBody};
 
 use crate::model::{Amount, Key};
+use token_route::EndpointTrust;
 
 /// Size of the buffers for requests and responses.
 const BUFFER_BYTES: usize = 16 << 10;
@@ -28,14 +31,23 @@ pub const CONNECT_TIMEOUT: Duration = Duration::from_secs(5);
 /// The end of the message about a write whose outcome is unknown.
 const MAY_BE_STORED: &str = "the write may have been stored";
 
-/// An HTTP client that keeps its connections open.
-#[derive(Debug)]
+/// An HTTP client that keeps its connections open. Clones share them.
+#[derive(Clone)]
 pub struct HttpClient {
     endpoints: Vec<String>,
     agent: Agent,
     /// The `Authorization` header of every request.
     authorization: Option<String>,
-    timeout: Duration,
+    pub(crate) has_insecure_tokens: bool,
+    trust: EndpointTrust,
+    pub(crate) timeout: Duration,
+}
+
+/// Leaves out the token.
+impl std::fmt::Debug for HttpClient {
+    fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        f.debug_struct("HttpClient").field("endpoints", &self.endpoints).finish_non_exhaustive()
+    }
 }
 
 /// Why a request failed.
@@ -160,7 +172,7 @@ impl HttpClient {
     }
 
     /// [`HttpClient::new`] with a bearer token, and with the certificate authority (PEM) of `https://`
-    /// endpoints.
+    /// endpoints. The token goes to other hosts only over TLS, unless [`HttpClient::with_insecure_tokens`] allows more.
     ///
     /// # Errors
     /// An endpoint is invalid, or the authority is invalid or missing.
@@ -200,11 +212,18 @@ impl HttpClient {
                 .build();
             config = config.tls_config(tls);
         }
-        let authorization = token.map(|token| format!("Bearer {token}"));
-        Ok(HttpClient { endpoints, agent: config.build().new_agent(), authorization, timeout })
+        Ok(HttpClient {
+            endpoints,
+            agent: config.build().new_agent(),
+            authorization: token.filter(|token| !token.is_empty()).map(|token| format!("Bearer {token}")),
+            has_insecure_tokens: false,
+            trust: EndpointTrust::Named,
+            timeout,
+        })
     }
 
-    /// The same client for a single endpoint.
+    /// The same client for a single endpoint, which gets the token. For an address that a node has told, use
+    /// [`HttpClient::at_member`].
     ///
     /// # Errors
     /// The endpoint is invalid.
@@ -212,12 +231,7 @@ impl HttpClient {
         let scheme = self.endpoints[0].split_once("://").map_or("http", |(scheme, _)| scheme);
         let address =
             if address.contains("://") { address.to_owned() } else { format!("{scheme}://{address}") };
-        Ok(HttpClient {
-            endpoints: vec![endpoint(&address)?],
-            agent: self.agent.clone(),
-            authorization: self.authorization.clone(),
-            timeout: self.timeout,
-        })
+        Ok(HttpClient { endpoints: vec![endpoint(&address)?], ..self.clone() })
     }
 
     /// The certificate authorities that the client was given.
@@ -273,7 +287,7 @@ impl HttpClient {
             return Err(ClientError::Siblings { count, tag, document: bytes_of(response)? });
         }
         let response = match accepted(response) {
-            Err(ClientError::Refused(problem)) if problem.status == 404 => return Ok(None),
+            Err(ClientError::Refused(problem)) if problem.code == "not-found" => return Ok(None),
             other => other?,
         };
         let header = |name| header_text(&response, name);
@@ -369,8 +383,17 @@ impl HttpClient {
         parameters: &[(&str, Vec<u8>)],
         body: &[u8],
     ) -> Result<Vec<u8>, ClientError> {
-        let headers = [("Content-Type".to_owned(), "application/json".to_owned())];
-        let path = format!("{path}{}", query(parameters));
+        self.post_with(format!("{path}{}", query(parameters)), None, body)
+    }
+
+    fn post_with(
+        &self,
+        path: String,
+        header: Option<(String, String)>,
+        body: &[u8],
+    ) -> Result<Vec<u8>, ClientError> {
+        let mut headers = vec![("Content-Type".to_owned(), "application/json".to_owned())];
+        headers.extend(header);
         let response = self.first_response(&Call { method: Method::Post, path, headers: &headers, body })?;
         accepted(response).and_then(bytes_of).map_err(|error| match error {
             ClientError::Unreachable(reason) => {
@@ -382,6 +405,7 @@ impl HttpClient {
 
     /// Lets the first endpoint run a sync session with a peer, for as long as a session may take. Returns its report.
     pub(crate) fn sync_with(&self, peer: &str) -> Result<Vec<u8>, ClientError> {
+        self.check_token_route()?;
         let (endpoint, limit) = (&self.endpoints[0], self.timeout + crate::store::SESSION_TIME_MAX);
         let request = self.agent.post(format!("{endpoint}/sync{}", query(&[("peer", peer)])));
         let response = self.authorized(request.config().timeout_global(Some(limit)).build()).send(b"");
@@ -395,6 +419,7 @@ impl HttpClient {
     /// # Errors
     /// As [`HttpClient::post`], or `body` cannot be read.
     pub fn post_stream(&self, path: &str, body: &mut dyn Read) -> Result<Vec<u8>, ClientError> {
+        self.check_token_route()?;
         let mut reasons = Vec::new();
         for endpoint in &self.endpoints {
             let request = self.agent.post(format!("{endpoint}{path}")).content_type("application/x-ndjson");
@@ -421,6 +446,7 @@ impl HttpClient {
         path: &str,
         parameters: &[(&str, Vec<u8>)],
     ) -> Result<Box<dyn Read + Send>, ClientError> {
+        self.check_token_route()?;
         let path = format!("{path}{}", query(parameters));
         let mut reasons = Vec::new();
         for endpoint in &self.endpoints {
@@ -434,7 +460,11 @@ impl HttpClient {
         Err(ClientError::Unreachable(reasons.join("; ")))
     }
 
-    fn authorized<B>(&self, request: ureq::RequestBuilder<B>) -> ureq::RequestBuilder<B> {
+    fn authorized<B>(&self, mut request: ureq::RequestBuilder<B>) -> ureq::RequestBuilder<B> {
+        if let EndpointTrust::Certificate(address) = &self.trust {
+            // A node without tokens refuses the name in its certificate as a host.
+            request = request.header(header::HOST, address);
+        }
         match &self.authorization {
             Some(authorization) => request.header(header::AUTHORIZATION, authorization),
             None => request,
@@ -447,6 +477,7 @@ impl HttpClient {
 
     /// Sends a request to the endpoints in order. Returns the first response, whatever its status.
     fn first_response(&self, call: &Call<'_>) -> Result<Response<Body>, ClientError> {
+        self.check_token_route()?;
         let mut reasons = Vec::new();
         for endpoint in &self.endpoints {
             match self.send(endpoint, call) {

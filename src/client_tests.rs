@@ -139,5 +139,45 @@ fn an_error_names_the_problem_code_or_else_the_http_status() {
     assert_eq!(error.to_string(), "502 Bad Gateway (502, no-problem-json)");
 
     let (address, _server) = answer_once("HTTP/1.1 404 Not Found\r\nContent-Length: 0\r\n\r\n");
+    let error = client(&[&address]).get(&key()).unwrap_err();
+    assert_eq!(
+        error.to_string(),
+        "404 Not Found (404, no-problem-json)",
+        "only a node can call a key absent"
+    );
+
+    let (address, _server) =
+        answer_once("HTTP/1.1 404 Not Found\r\nContent-Length: 20\r\n\r\n{\"code\":\"not-found\"}");
     assert_eq!(client(&[&address]).get(&key()).unwrap(), None);
+}
+
+#[test]
+fn only_this_host_and_tls_keep_a_token_from_others() {
+    for safe in ["https://db.example", "http://localhost:1", "http://127.0.0.2:1", "http://[::1]:1"] {
+        assert!(!token_route::is_exposed(safe), "{safe}");
+    }
+    for exposed in ["http://db:1", "http://10.0.0.1:1", "http://localhost.example", "http://localhost@db"] {
+        assert!(token_route::is_exposed(exposed), "{exposed}");
+    }
+}
+
+#[test]
+fn a_token_is_not_sent_while_an_endpoint_is_exposed() {
+    let (address, server) = answer_once("HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n");
+    // The second endpoint is never tried, because the first one answers.
+    let endpoints = [address, "db.invalid:1".to_owned()];
+    let client = HttpClient::with(&endpoints, Duration::from_secs(10), Some("sesame".into()), None).unwrap();
+
+    let errors = [
+        client.read("/status", &[]).err(),
+        client.open("/export", &[]).err(),
+        client.post_stream("/import", &mut io::empty()).err(),
+        client.sync_with("b").err(),
+    ];
+
+    assert!(errors.into_iter().all(|error| error.unwrap().to_string().contains("the token was not sent")));
+    assert!(!format!("{client:?}").contains("sesame"));
+    client.with_insecure_tokens().read("/allowed", &[]).unwrap();
+    let head = server.join().unwrap();
+    assert!(head.starts_with("GET /allowed") && head.contains("Bearer sesame"), "{head}");
 }

@@ -29,7 +29,8 @@ Exit codes:
   3  the key does not exist
   4  a condition was false, or there is a conflict such as concurrent values
   5  no node answered in time, or a sync did not finish; a write may have been stored
-  6  the token is missing or unknown, or does not have the required rights";
+  6  the token is missing or unknown, or does not have the required rights
+  7  data was left out; the message names the option that allows this";
 
 /// Run a node of a reknit cluster, or read and write its keys.
 ///
@@ -58,6 +59,9 @@ pub struct Arguments {
     /// Certificate authority (PEM) of https:// nodes
     #[arg(long, env = "REKNIT_CA", value_name = "FILE", global = true)]
     pub ca: Option<PathBuf>,
+    /// Send the token to http:// nodes on other hosts, for a network that encrypts by itself
+    #[arg(long, env = "REKNIT_INSECURE_TOKENS", global = true)]
+    pub insecure_tokens: bool,
     /// Output format; `raw` prints the node's response unchanged, or one key per line
     #[arg(short, long, default_value = "table", global = true)]
     pub output: OutputFormat,
@@ -138,7 +142,7 @@ pub enum ClientCommand {
         #[arg(value_parser = keys::parse_key(), required_unless_present = "prefix")]
         key: Option<Key>,
         /// Delete all keys that start with this prefix, after a confirmation
-        #[arg(long, value_parser = keys::parse_prefix(), conflicts_with = "key")]
+        #[arg(long, value_parser = keys::parse_prefix(), conflicts_with_all = ["key", "if_match", "if_none_match"])]
         prefix: Option<KeyPrefix>,
         /// Delete without a confirmation
         #[arg(short, long, requires = "prefix")]
@@ -157,6 +161,9 @@ pub enum ClientCommand {
         /// Also set a new time to live, such as 10m
         #[arg(long, value_name = "DURATION")]
         ttl: Option<String>,
+        /// A unique name for this increment; a repeat within ten minutes then adds nothing. Uses only the first node
+        #[arg(long, value_name = "NAME")]
+        idempotency_key: Option<String>,
     },
     /// Change the time to live of a key, without writing its value again
     Expire {
@@ -289,9 +296,12 @@ pub struct ImportArguments {
     /// Check the file and show what would be stored, without a node
     #[arg(long)]
     pub dry_run: bool,
-    /// Leave out invalid records instead of storing nothing
+    /// Leave out invalid records, and keys of a Redis that do not fit, instead of failing
     #[arg(long)]
     pub skip_invalid: bool,
+    /// Accept a source that is only a part, such as an export that is cut off, or one master of a Redis cluster
+    #[arg(long = "partial")]
+    pub may_be_partial: bool,
     /// Leave out this many records at the start, to continue an import that has stopped
     #[arg(long, default_value = "0", value_name = "COUNT")]
     pub skip: usize,

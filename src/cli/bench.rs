@@ -73,7 +73,7 @@ impl Bench {
     pub fn run(&self, client: &HttpClient, output: OutputFormat) -> Result<(), CliFailure> {
         let prefix = format!("bench/{}/", uuid::Uuid::from_slice(&rng()[..16]).expect("a uuid has 16 bytes"));
         let measured = self.measure(client, output, &prefix);
-        many::delete(client, many::keys_with(client, prefix.as_bytes())?)?;
+        many::delete(client, many::keys_with(client, prefix.as_bytes())?, &RequestOptions::default())?;
         measured
     }
 

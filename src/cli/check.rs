@@ -65,6 +65,9 @@ pub(super) fn run(arguments: &CheckArguments) -> Result<(), CliFailure> {
     if let Some(damage) = content.damage() {
         return Err(failed(path, &damage));
     }
+    if let Some(gap) = content.coverage().map_err(|error| failed(path, &error))?.gap(b"") {
+        say(&format!("note: {gap}"))?;
+    }
     let size = content.size;
     say(&format!("sound: a backup with {} rows in {}", size.rows, size_text(size.bytes)))
 }

@@ -19,6 +19,8 @@ pub enum CliFailure {
     SyncAborted(String),
     /// No member answered. Contains the failure of the last one.
     NoMemberAnswered(Box<CliFailure>),
+    /// Data is missing, and the caller has not allowed that.
+    Incomplete(String),
     /// Work on many keys has failed. Contains the failure, and what was done until then.
     Stopped(Box<CliFailure>, String),
 }
@@ -58,6 +60,7 @@ impl CliFailure {
             CliFailure::Argument(_) => 2,
             CliFailure::NoSuchKey(_) => 3,
             CliFailure::SyncAborted(_) => 5,
+            CliFailure::Incomplete(_) => 7,
             CliFailure::Io(..) => 1,
         }
     }
@@ -72,7 +75,7 @@ impl std::fmt::Display for CliFailure {
             CliFailure::Client(error) => error.fmt(f),
             CliFailure::NoSuchKey(key) => write!(f, "{} has no value", keys::to_text(key.as_bytes())),
             CliFailure::Io(name, error) => write!(f, "{name}: {error}"),
-            CliFailure::Argument(why) => f.write_str(why),
+            CliFailure::Argument(why) | CliFailure::Incomplete(why) => f.write_str(why),
             CliFailure::SyncAborted(reason) => write!(f, "the sync did not finish: {reason}"),
             CliFailure::NoMemberAnswered(why) => write!(f, "no member answered: {why}"),
             CliFailure::Stopped(why, outcome) => write!(f, "{why}\n{outcome}"),

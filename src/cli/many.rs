@@ -9,7 +9,7 @@ use super::failure::{CliFailure, not_understood};
 use super::keys;
 use super::list::{self, KeyListing};
 use super::value::ask;
-use crate::client::{ClientError, HttpClient, ProblemResponse};
+use crate::client::{ClientError, HttpClient, ProblemResponse, RequestOptions};
 
 /// Maximum number of operations per request.
 const OPERATIONS_MAX: usize = 1000;
@@ -48,6 +48,8 @@ pub struct Operation {
 /// Collects operations and sends them in batches.
 pub struct BatchWriter<'a> {
     client: &'a HttpClient,
+    /// The query of each request, such as `ack`.
+    parameters: Vec<(&'a str, Vec<u8>)>,
     lines: Vec<u8>,
     /// Whether each operation in `lines` begins a key.
     waiting: Vec<bool>,
@@ -60,7 +62,14 @@ pub struct BatchWriter<'a> {
 impl<'a> BatchWriter<'a> {
     /// Starts without operations.
     pub fn new(client: &'a HttpClient) -> BatchWriter<'a> {
-        BatchWriter { client, lines: Vec::new(), waiting: Vec::new(), done: 0, first_failed: None }
+        BatchWriter {
+            client,
+            parameters: Vec::new(),
+            lines: Vec::new(),
+            waiting: Vec::new(),
+            done: 0,
+            first_failed: None,
+        }
     }
 
     /// Whether all operations have been sent.
@@ -83,7 +92,7 @@ impl<'a> BatchWriter<'a> {
         if self.waiting.is_empty() {
             return Ok(());
         }
-        let answer = self.client.post("/batch", &[], &self.lines)?;
+        let answer = self.client.post("/batch", &self.parameters, &self.lines)?;
         let outcomes = serde_json::Deserializer::from_slice(&answer).into_iter::<Outcome>();
         let outcomes: Vec<_> = outcomes.collect::<Result<_, _>>().map_err(not_understood)?;
         if outcomes.len() != self.waiting.len() {
@@ -117,7 +126,12 @@ struct Outcome {
 }
 
 /// Deletes all keys that start with a prefix, after a confirmation.
-pub fn delete_prefix(client: &HttpClient, prefix: &[u8], is_confirmed: bool) -> Result<(), CliFailure> {
+pub fn delete_prefix(
+    client: &HttpClient,
+    prefix: &[u8],
+    is_confirmed: bool,
+    options: &RequestOptions,
+) -> Result<(), CliFailure> {
     let found = keys_with(client, prefix)?;
     let text = format!("{} keys that start with {}", found.len(), keys::to_text(prefix));
     if found.is_empty() {
@@ -133,7 +147,7 @@ pub fn delete_prefix(client: &HttpClient, prefix: &[u8], is_confirmed: bool) -> 
             return Ok(());
         }
     }
-    let deleted = delete(client, found)?;
+    let deleted = delete(client, found, options)?;
     eprintln!("deleted {deleted} keys");
     Ok(())
 }
@@ -150,8 +164,11 @@ pub fn keys_with(client: &HttpClient, prefix: &[u8]) -> Result<Vec<String>, CliF
 }
 
 /// Deletes percent-encoded keys. Returns their number.
-pub fn delete(client: &HttpClient, keys: Vec<String>) -> Result<u64, CliFailure> {
+pub fn delete(client: &HttpClient, keys: Vec<String>, options: &RequestOptions) -> Result<u64, CliFailure> {
     let mut batch = BatchWriter::new(client);
+    batch
+        .parameters
+        .extend(options.query.iter().map(|(name, value)| (name.as_str(), value.clone().into_bytes())));
     let mut operations = keys.into_iter().map(|key| Operation { op: "delete", key, ..Operation::default() });
     let sent = operations.try_for_each(|operation| batch.push(&operation)).and_then(|()| batch.send());
     sent.map_err(|why| {

@@ -5,6 +5,7 @@ mod backup;
 mod bench;
 mod certificates;
 mod check;
+mod conflicts;
 mod elements;
 mod explain;
 mod failure;
@@ -36,7 +37,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use clap::{CommandFactory, Parser};
+use clap::parser::ValueSource;
+use clap::{ArgMatches, CommandFactory, FromArgMatches};
 
 use crate::api;
 use crate::client::{ClientError, HttpClient};
@@ -44,6 +46,7 @@ pub use crate::model::release::name_commit;
 use crate::{old_names, text};
 use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
 use failure::CliFailure;
+use options::OutputFormat;
 use session::ClientSession;
 
 /// Maximum size of a file with a token or a certificate, in bytes.
@@ -55,11 +58,13 @@ pub fn main() -> ExitCode {
     if std::env::args_os().nth(1).is_some_and(|command| command == "serve") {
         return serve::main(std::env::args_os().skip(1));
     }
-    let arguments = Arguments::parse();
-    if let CliCommand::Serve(arguments) = &arguments.command {
+    let matches = Arguments::command().get_matches();
+    let arguments = Arguments::from_arg_matches(&matches).unwrap_or_else(|error| error.exit());
+    let checked = check_options(&arguments, &matches);
+    if let (Ok(()), CliCommand::Serve(arguments)) = (&checked, &arguments.command) {
         return arguments.run();
     }
-    match run(&arguments) {
+    match checked.and_then(|()| run(&arguments)) {
         Ok(()) => ExitCode::SUCCESS,
         // This is no failure: the reader of the output has closed the pipe, as in `reknit ls | head`.
         Err(CliFailure::Io(name, error))
@@ -72,6 +77,23 @@ pub fn main() -> ExitCode {
             ExitCode::from(failure.exit_code())
         }
     }
+}
+
+/// Refuses the common options where their user would expect an effect that they do not have.
+fn check_options(arguments: &Arguments, matches: &ArgMatches) -> Result<(), CliFailure> {
+    let is_given = |id: &clap::Id| matches.value_source(id.as_str()) == Some(ValueSource::CommandLine);
+    let reason = match arguments.command {
+        CliCommand::Serve(_) if matches.ids().any(is_given) => {
+            "the options before `serve` are those of a client; `reknit serve --help` lists the settings of a node"
+        }
+        CliCommand::Token(_) | CliCommand::Check(_) | CliCommand::Secret
+            if arguments.output == OutputFormat::Json =>
+        {
+            "this command prints no JSON; leave out --output"
+        }
+        _ => return Ok(()),
+    };
+    Err(CliFailure::Argument(reason.into()))
 }
 
 fn run(arguments: &Arguments) -> Result<(), CliFailure> {
@@ -132,6 +154,7 @@ fn client(arguments: &Arguments) -> Result<HttpClient, CliFailure> {
         (Err(ClientError::Authority(reason)), Some(path)) => {
             Err(CliFailure::Argument(format!("{}: {reason}", path.display())))
         }
+        (client, _) if arguments.insecure_tokens => Ok(client?.with_insecure_tokens()),
         (client, _) => Ok(client?),
     }
 }

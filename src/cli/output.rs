@@ -63,6 +63,16 @@ impl OutputFile {
         matches!(self, OutputFile::Stream(file) if file.is_terminal())
     }
 
+    /// Ends an output that lacks data. It replaces no file at its path, but then gets the ending `.partial`. Returns its path.
+    pub(super) fn finish_partial(mut self) -> io::Result<Option<PathBuf>> {
+        let OutputFile::Replacement { target, .. } = &mut self else { return Ok(None) };
+        if target.exists() {
+            target.as_mut_os_string().push(".partial");
+        }
+        let path = target.clone();
+        self.finish().map(|()| Some(path))
+    }
+
     /// Ends a complete output. Without this call, an existing file stays as it was.
     pub(super) fn finish(self) -> io::Result<()> {
         let OutputFile::Replacement { part, target } = self else { return Ok(()) };

@@ -116,7 +116,9 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     let config = configuration(arguments)?;
     if arguments.get_flag("print-config") {
         print_line(config.to_yaml().trim_end());
-        return Ok(());
+        if !arguments.get_flag("check-config") {
+            return Ok(());
+        }
     }
     if arguments.get_flag("check-config") {
         let mut warnings = config.check_start().map_err(NodeFailure::Config)?;

@@ -7,7 +7,7 @@ use super::explain;
 use super::failure::{CliFailure, check_sync};
 use super::list::KeyListing;
 use super::options::OutputFormat;
-use super::show::{self, conflicts_table, members_table, show, status_table};
+use super::show::{self, members_table, show, status_table};
 use super::watch::{self, ChangeFilter};
 use super::{many, status, transfer, value};
 use crate::client::HttpClient;
@@ -32,15 +32,18 @@ impl ClientSession {
                 options.query.extend(ttl.iter().map(|ttl| ("ttl".to_owned(), ttl.clone())));
                 value::put(client, output, key, value, content_type.as_deref(), &options)
             }
-            ClientCommand::Del { prefix: Some(prefix), yes, .. } => {
-                many::delete_prefix(client, &prefix.0, *yes)
+            ClientCommand::Del { prefix: Some(prefix), yes, options, .. } => {
+                many::delete_prefix(client, &prefix.0, *yes, &options.to_options())
             }
             ClientCommand::Del { key, options, .. } => {
                 let key = key.as_ref().expect("clap requires a key without a prefix");
                 Ok(client.delete(key, &options.to_options())?)
             }
-            ClientCommand::Incr { key, number, ttl } => {
-                let sum = client.increment(key, *number, ttl.as_deref())?;
+            ClientCommand::Incr { key, number, ttl, idempotency_key } => {
+                let sum = match idempotency_key {
+                    Some(name) => client.add_once(key, *number, ttl.as_deref(), name)?,
+                    None => client.increment(key, *number, ttl.as_deref())?,
+                };
                 sum.map_or(Ok(()), |sum| show::print(format!("{sum}\n").as_bytes()))
             }
             ClientCommand::Expire { key, ttl } => {
@@ -85,10 +88,7 @@ impl ClientSession {
             }
             ClientCommand::Members { change: Some(change) } => change.run(client, output, self.timeout),
             ClientCommand::Status { verbose } => status::status(client, output, *verbose),
-            ClientCommand::Conflicts { prefix } => {
-                let answer = client.read("/conflicts", &[("prefix", prefix.0.clone())])?;
-                show(output, &answer, conflicts_table)
-            }
+            ClientCommand::Conflicts { prefix } => super::conflicts::conflicts(client, output, &prefix.0),
             ClientCommand::Events => show(output, &client.read("/events", &[])?, show::events_table),
             ClientCommand::Unsent => super::unsent::unsent(client, output),
             ClientCommand::Explain(arguments) => explain::explain(client, output, arguments),

@@ -41,11 +41,13 @@ enum ShellCommand {
     Exit,
 }
 
-/// Reads and runs commands until the input ends. `authority` is the file of `--ca`.
+/// Reads and runs commands until the input ends. `authority` is the file of `--ca`. A script then fails if one of its lines has.
 pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliFailure> {
     if let Ok(line) = std::env::var(LINE_VARIABLE) {
-        if let Some(ShellCommand::Client(command)) = parse(&line) {
-            run_here(session, &command);
+        if let Ok(Some(ShellCommand::Client(command))) = parse(&line)
+            && let Err(failure) = session.run(&command)
+        {
+            warn(&failure.to_string());
         }
         return Ok(());
     }
@@ -64,6 +66,7 @@ pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliF
         "connected to {}; `help` lists the commands, Ctrl-D ends",
         session.client.endpoints().join(", ")
     );
+    let mut first_failure = None;
     loop {
         let line = match editor.readline("reknit> ") {
             Ok(line) => line,
@@ -71,15 +74,18 @@ pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliF
             Err(ReadlineError::Eof) => break,
             Err(error) => return Err(failed(error)),
         };
-        let command = match parse(&line) {
-            None => continue,
-            Some(ShellCommand::Exit) => break,
-            Some(ShellCommand::Client(command)) => command,
+        let result = match (parse(&line), child.as_mut().filter(|_| line.len() <= LINE_BYTES_MAX)) {
+            (Ok(None), _) => continue,
+            (Ok(Some(ShellCommand::Exit)), _) => break,
+            (Ok(Some(ShellCommand::Client(command))), None) => session.run(&command),
+            (Ok(Some(ShellCommand::Client(_))), Some(child)) => child.run(&line).map_err(|error| {
+                CliFailure::Argument(format!("cannot run the command: {error}; start the shell again"))
+            }),
+            (Err(failure), _) => Err(failure),
         };
-        match child.as_mut().filter(|_| line.len() <= LINE_BYTES_MAX).map(|child| child.run(&line)) {
-            None => run_here(session, &command),
-            Some(Ok(())) => {}
-            Some(Err(error)) => warn(&format!("cannot run the command: {error}; start the shell again")),
+        if let Err(failure) = result {
+            warn(&failure.to_string());
+            first_failure.get_or_insert(failure);
         }
     }
     if let Some(path) = history {
@@ -88,27 +94,31 @@ pub fn run(session: &ClientSession, authority: Option<&Path>) -> Result<(), CliF
             eprintln!("cannot save the history to {}: {error}", path.display());
         }
     }
-    Ok(())
-}
-
-/// The command in a line. Prints why there is none, unless the line is empty.
-fn parse(line: &str) -> Option<ShellCommand> {
-    let Some(words) = shell_words::split(line) else {
-        warn("a quotation mark is missing");
-        return None;
-    };
-    match ShellLine::try_parse_from(Some(words).filter(|words| !words.is_empty())?) {
-        Ok(line) => return Some(line.command),
-        Err(error) if error.use_stderr() => warn(error.to_string().trim_end()),
-        // clap also returns the help text as an error.
-        Err(help) => drop(help.print()),
+    match first_failure.filter(|_| !io::stdin().is_terminal()) {
+        Some(failure) => {
+            Err(CliFailure::Stopped(Box::new(failure), "this was the first failure of the script".into()))
+        }
+        None => Ok(()),
     }
-    None
 }
 
-fn run_here(session: &ClientSession, command: &ClientCommand) {
-    if let Err(failure) = session.run(command) {
-        warn(&failure.to_string());
+/// The command in a line. `None` if the line is empty, or asks for the help text, which is then printed.
+fn parse(line: &str) -> Result<Option<ShellCommand>, CliFailure> {
+    let words =
+        shell_words::split(line).ok_or_else(|| CliFailure::Argument("a quotation mark is missing".into()))?;
+    if words.is_empty() {
+        return Ok(None);
+    }
+    match ShellLine::try_parse_from(words) {
+        Ok(line) => Ok(Some(line.command)),
+        Err(error) if error.use_stderr() => {
+            Err(CliFailure::Argument(error.to_string().trim_end().to_owned()))
+        }
+        // clap also returns the help text as an error.
+        Err(help) => {
+            drop(help.print());
+            Ok(None)
+        }
     }
 }
 

@@ -32,6 +32,7 @@ impl ShellChild {
         command.args(["shell", "--output", output.get_name()]);
         command.args(["--node", &session.client.endpoints().join(",")]);
         command.args(["--timeout", &format!("{}ms", session.timeout.as_millis().max(1))]);
+        command.args(session.client.has_insecure_tokens.then_some("--insecure-tokens"));
         command.envs(authority.map(|path| ("REKNIT_CA", path)));
         command
             .env_remove("REKNIT_TOKEN_FILE")

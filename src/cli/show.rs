@@ -116,6 +116,9 @@ fn conflict_text(row: &Json) -> String {
 pub fn events_table(answer: &Json) -> Result<(), CliFailure> {
     let rows =
         answer["events"].as_array().ok_or_else(|| ClientError::Answer("expected a list of events".into()))?;
+    if let Some(missed @ 1..) = answer["missed"].as_u64() {
+        warn(&format!("note: {missed} earlier events are only in the log of the node"));
+    }
     print_table(&["TIME", "LEVEL", "EVENT", "TEXT"], rows, |row| {
         vec![time_text(row["timestamp"].as_u64()), text(row, "level"), text(row, "event"), text(row, "text")]
     })

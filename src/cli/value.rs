@@ -7,9 +7,8 @@ use serde_json::json;
 
 use super::failure::{CliFailure, not_understood};
 use super::items::Item;
-use super::list::{KeyListing, KeyOrPrefix};
 use super::options::{OutputFormat, Resolution};
-use super::show::{print, print_json, warn};
+use super::show::{print, print_json};
 use crate::api::Code;
 use crate::client::{ClientError, HttpClient, RequestOptions, WriteAnswer};
 use crate::model::{Key, Version};
@@ -35,7 +34,14 @@ pub fn get(
     }
     let value = found?.ok_or_else(|| CliFailure::NoSuchKey(key.clone()))?;
     if output == OutputFormat::Json {
-        return print_json(&Item { expires_at: deadline(client, key, &value.uuid), ..Item::of(key, &value) });
+        let deadline = deadline(client, key, &value.uuid);
+        let expires_at = deadline.as_ref().ok().copied().flatten();
+        print_json(&Item { expires_at, ..Item::of(key, &value) })?;
+        return deadline.map(drop).map_err(|failure| {
+            CliFailure::Incomplete(format!(
+                "cannot tell whether the value expires: {failure}; `-o raw` prints only the value"
+            ))
+        });
     }
     print(&value.bytes)?;
     // Without a newline, the next shell prompt would appear on the same line.
@@ -44,20 +50,21 @@ pub fn get(
 }
 
 /// The deadline of the version with this uuid. Only listings show it.
-fn deadline(client: &HttpClient, key: &Key, uuid: &str) -> Option<u64> {
-    let mut found = None;
-    // A key sorts before all longer keys that start with it.
-    let listed =
-        KeyListing { prefix: key.as_bytes(), ..KeyListing::default() }.each_page(client, 1, |page| {
-            if let Some(KeyOrPrefix::Key(item)) = page.first() {
-                found = item.expires_at.filter(|_| item.uuid.as_deref() == Some(uuid));
-            }
-            Ok(())
-        });
-    if let Err(failure) = listed {
-        warn(&format!("cannot tell whether the value expires: {failure}"));
+fn deadline(client: &HttpClient, key: &Key, uuid: &str) -> Result<Option<u64>, CliFailure> {
+    #[derive(Deserialize)]
+    struct FirstKey {
+        items: Vec<Item>,
     }
-    found
+    // A key sorts before all longer keys that start with it. Those may be out of reach.
+    let parameters = [
+        ("prefix", key.as_bytes().to_vec()),
+        ("limit", b"1".to_vec()),
+        ("keys_only", b"true".to_vec()),
+        ("partial", b"true".to_vec()),
+    ];
+    let FirstKey { items } =
+        serde_json::from_slice(&client.read("/kv", &parameters)?).map_err(not_understood)?;
+    Ok(items.first().filter(|item| item.uuid.as_deref() == Some(uuid)).and_then(|item| item.expires_at))
 }
 
 /// Stores a value, and prints the new version.

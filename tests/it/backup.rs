@@ -50,7 +50,8 @@ fn the_backup_of_a_cluster_has_every_key_and_a_partial_one_says_so() {
     let client = Client::of(&[one.http.port]);
     let file = |name| client.folder.path().join(name).display().to_string();
 
-    assert!(warnings(&client, &["backup", "share"], 0).contains("the backup is partial"));
+    assert!(warnings(&client, &["backup", "share"], 7).contains("the backup is partial"));
+    assert!(warnings(&client, &["backup", "--partial", "share"], 0).contains("the backup is partial"));
     assert_eq!(warnings(&client, &["backup", "--cluster", "all"], 0), "");
 
     let copy = start(folder.path(), "copy", None, &[&rules[..], &["--restore", &file("all")]].concat());
@@ -63,7 +64,8 @@ fn the_backup_of_a_cluster_has_every_key_and_a_partial_one_says_so() {
     let summary = client.ok(&["restore", "all", "--prefix", "users/", "-o", "raw"]);
     assert_eq!(summary.trim(), r#"{"restored":11,"kept":29,"expired":0}"#);
     assert_eq!(count(&two), KEYS);
-    assert!(warnings(&client, &["restore", "share"], 0).contains("the backup is partial"));
+    assert!(warnings(&client, &["restore", "share"], 7).contains("the backup is partial"));
+    assert!(warnings(&client, &["restore", "--partial", "share"], 0).contains("the backup is partial"));
     let sizes: serde_json::Value = serde_json::from_str(&client.ok(&["du", "-o", "json"])).unwrap();
     assert_eq!(sizes["prefixes"], json!([{ "name": "users/", "keys": KEYS, "bytes": 380 }]));
     assert_eq!(sizes["largest"][0]["name"], "unplaced");
@@ -97,7 +99,13 @@ fn the_backup_of_a_cluster_has_the_writes_that_its_first_node_missed_or_names_th
         fresh.kill();
         let _behind = behind.restart();
 
-        assert!(warnings(&client, &["backup", "--cluster", "all"], 0).contains("only fresh has"));
+        std::fs::write(client.folder.path().join("all"), "an earlier backup").unwrap();
+        assert!(warnings(&client, &["backup", "--cluster", "all"], 7).contains("only fresh has"));
+        assert_eq!(std::fs::read(client.folder.path().join("all")).unwrap(), b"an earlier backup");
+        assert_eq!(client.ok(&["restore", "all.partial", "--dry-run"]), "old\n");
+        assert!(
+            warnings(&client, &["backup", "--cluster", "--partial", "all"], 0).contains("only fresh has")
+        );
         let _fresh = fresh.restart();
         assert_eq!(warnings(&client, &["backup", "--cluster", "all"], 0), "");
 

@@ -372,3 +372,73 @@ fn a_shell_runs_the_lines_that_were_typed_before_it_was_ready() {
     let is_listed = |key: &str| output.lines().any(|line| line.starts_with(key));
     assert!(is_listed("typed/a  ") && is_listed("typed/b  "), "{output}");
 }
+
+#[test]
+fn conflicts_of_several_pages_are_all_listed() {
+    let folder = tempfile::tempdir().unwrap();
+    let port = free_port();
+    let node = Server::start(folder.path(), port, &["--port", &port.to_string(), "--policies", "c=siblings"]);
+    let client = Client::of(&[node.http.port]);
+    let rows: String = (0..2200).map(|number| format!("c 100%/{:04},{number}\n", number % 1100)).collect();
+    assert!(client.run_with(&["import", "-"], format!("key,value\n{rows}").as_bytes()).status.success());
+
+    let all: Json = serde_json::from_str(&client.ok(&["conflicts", "-o", "json"])).unwrap();
+
+    let keys = all["items"].as_array().unwrap().iter().map(|item| item["key"].as_str().unwrap());
+    assert!(keys.eq((0..1100).map(|number| format!("c%20100%25/{number:04}"))));
+    assert_eq!(all["next"], Json::Null);
+    assert_eq!(client.ok(&["conflicts"]).lines().count(), 1101);
+}
+
+#[test]
+fn an_option_is_honoured_or_refused() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let client = Client::of(&[node.http.port]);
+    client.ok(&["put", "a", "1"]);
+    std::fs::write(client.folder.path().join("file"), "key,value\na,2\n").unwrap();
+
+    for words in [
+        "del --prefix a --yes --ack 9",
+        "del --prefix a --yes --if-match other",
+        "import file --strings-only",
+        "--token-file file serve --check-config",
+        "serve --print-config --check-config --tokens-file missing",
+        "secret -o json",
+    ] {
+        assert_eq!(client.code(&Vec::from_iter(words.split(' '))), 2, "{words}");
+    }
+    assert_eq!(client.ok(&["get", "a"]), "1");
+}
+
+#[test]
+fn a_script_runs_all_its_lines_and_ends_with_its_first_failure() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let client = Client::of(&[node.http.port]);
+    let code = |script: &str| {
+        let mut shell = command(client.folder.path(), &["shell", "--node", &client.nodes]);
+        std::fs::write(client.folder.path().join("script"), script).unwrap();
+        let script = std::fs::File::open(client.folder.path().join("script")).unwrap();
+        shell.env("XDG_STATE_HOME", client.folder.path()).stdin(script).output().unwrap().status.code()
+    };
+
+    assert_eq!(code("get a\nfrobnicate\nput a 1\n"), Some(3));
+    assert_eq!(code("# a comment\n\nget a\n"), Some(0));
+}
+
+#[test]
+fn an_increment_with_an_idempotency_key_counts_once() {
+    let folder = tempfile::tempdir().unwrap();
+    let node = Server::alone(&folder);
+    let client = Client::of(&[node.http.port]);
+    let first = ["incr", "100% n", "2.5", "--ttl", "1h", "--idempotency-key", "first"];
+
+    assert_eq!([client.ok(&first), client.ok(&first)], ["2.5\n", "2.5\n"]);
+    assert_eq!(client.ok(&["incr", "100% n", "-1", "--idempotency-key", "second"]), "1.5\n");
+    assert_eq!(client.code(&["incr", "100% n", "--idempotency-key", "first"]), 2);
+    assert_eq!(Client::of(&[free_port(), node.http.port]).code(&first), 5, "another node would add again");
+    assert_eq!(client.ok(&["get", "100% n"]), "1.5");
+    client.ok(&["put", "text", "red"]);
+    assert_eq!(client.code(&["incr", "text", "--idempotency-key", "third"]), client.code(&["incr", "text"]));
+}

@@ -152,7 +152,9 @@ fn a_salvage_saves_the_sound_keys_of_a_lone_node_and_names_the_others() {
     let [earlier, later] = ["backup", "later"].map(|name| folder.path().join(name).display().to_string());
     let saved = client.run(&["backup", &later]);
     assert!(String::from_utf8_lossy(&saved.stderr).contains("which were corrupt"), "{saved:?}");
+    assert_eq!(saved.status.code(), Some(7));
     assert_eq!(check(folder.path(), &["later"]).0, Some(1));
+    assert_eq!(client.code(&["restore", &later, "--dry-run"]), 7);
     client.ok(&["restore", &earlier]);
     assert_eq!(failing_keys(&node), 0);
 }

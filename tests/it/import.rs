@@ -143,3 +143,37 @@ fn an_import_without_an_answer_says_whether_keys_may_be_stored() {
     assert!(refused.0 == 5 && refused.1.contains("0 keys were stored. Continue"), "{refused:?}");
     assert!(unanswered.1.contains("0 keys were stored, and perhaps up to 1 more"), "{unanswered:?}");
 }
+
+#[test]
+fn an_export_that_lacks_its_last_line_or_valid_metadata_is_no_success() {
+    let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+    let [from, to] = folders.each_ref().map(Server::alone);
+    let source = Client::of(&[from.http.port]);
+    let target = Client::of(&[to.http.port]);
+    assert_eq!(import(&source, &[], "key,value\na,1\nb,2\nc,3\n").0, 0);
+    let whole = source.ok(&["export"]);
+    let cut: String = whole.split_inclusive('\n').take(2).collect();
+    std::fs::write(target.folder.path().join("cut"), &cut).unwrap();
+
+    assert_eq!((target.code(&["import", "cut"]), count(&target)), (7, 0));
+    let (code, message) = import(&target, &[], &cut);
+    assert!(code == 7 && message.contains("is cut off") && count(&target) == 2, "{message}");
+    assert_eq!(target.code(&["import", "cut", "--partial"]), 0);
+    assert_eq!((import(&target, &[], &whole).0, count(&target)), (0, 3));
+
+    let malformed =
+        r#"{"key":"d","versions":[{"millis":1,"counter":0,"origin":"1","seq":0,"author_joined":1}]}"#;
+    assert_eq!(import(&target, &[], malformed).0, 7);
+    assert_eq!(import(&target, &["--skip-invalid"], malformed).0, 0);
+}
+
+#[test]
+fn an_import_from_redis_keeps_to_the_timeout() {
+    let silent = std::net::TcpListener::bind("127.0.0.1:0").unwrap();
+    let url = format!("redis://{}", silent.local_addr().unwrap());
+    let began = std::time::Instant::now();
+
+    assert_eq!(Client::of(&[free_port()]).code(&["import", &url, "--timeout", "100ms"]), 2);
+
+    assert!(began.elapsed().as_secs() < 25);
+}

@@ -52,6 +52,7 @@ fn an_import_copies_the_keys_of_a_server_and_of_its_dump() {
         let output = import(source);
         let counts = serde_json::json!({"keys": 12, "left_out_large_value": 1});
         assert_eq!(serde_json::from_slice(&output.stdout).ok(), Some(counts), "{output:?}");
+        assert_eq!(output.status.code(), Some(7), "a key is left out");
         let reads =
             commands("MGET /a packed brief a//b, TTL brief, TTL /a, SELECT 3, GET a//b, DBSIZE, SELECT 0");
         assert_eq!(differences(&mut connections, &reads), [""; 0]);
@@ -90,7 +91,16 @@ fn current_servers_give_the_same_keys_by_dump_by_tls_and_to_a_reader() {
             "{program}: {replies:?}"
         );
         let counts = |source: &str| -> Json {
-            serde_json::from_str(&client.ok(&["import", source, "--dry-run", "-o", "json"])).unwrap()
+            serde_json::from_str(&client.ok(&[
+                "import",
+                source,
+                "--dry-run",
+                "--skip-invalid",
+                "--partial",
+                "-o",
+                "json",
+            ]))
+            .unwrap()
         };
         let (plain, secure) = (format!("127.0.0.1:{}", server.port), format!("rediss://127.0.0.1:{secure}"));
         let certified = format!("{secure}?ssl_certfile=certs/a.pem&ssl_keyfile=certs/a-key.pem");
@@ -99,12 +109,27 @@ fn current_servers_give_the_same_keys_by_dump_by_tls_and_to_a_reader() {
         let shown =
             ["keys", "left_out_expiring_field", "left_out_consumer_groups"].map(|name| all[name].clone());
         assert_eq!(shown, [14, 2, 1], "{program}");
-        assert!(client.ok(&["import", "dump.rdb", "--dry-run", "--strings-only"]).contains("left_out_hash"));
+        assert!(
+            client
+                .ok(&["import", "dump.rdb", "--dry-run", "--strings-only", "--skip-invalid"])
+                .contains("left_out_hash")
+        );
         assert_eq!(counts(&format!("valkey://reader:sesame@{plain}")), all);
         assert_eq!(counts(&format!("{certified}&ssl_ca_certs=certs/ca.pem")), all);
         assert_eq!(counts(&format!("redis://{plain}?db=3")), json!({"keys": 1}));
         assert_eq!(counts(&format!("redis://narrow:sesame@{plain}"))["keys"], 1);
-        client.ok(&["import", &certified, "--ca", "certs/ca.pem", "--dry-run"]);
+        client.ok(&["import", &certified, "--ca", "certs/ca.pem", "--dry-run", "--skip-invalid"]);
+        assert_eq!(client.code(&["import", "dump.rdb", "--dry-run"]), 7);
+        assert_eq!(
+            client.code(&[
+                "import",
+                &format!("redis://narrow:sesame@{plain}"),
+                "--dry-run",
+                "--skip-invalid"
+            ]),
+            7
+        );
+        assert_eq!(client.code(&["import", &format!("redis://{plain}"), "--skip", "1"]), 2);
         for (source, hint) in [(&certified, "UnknownIssuer"), (&secure.replace("ss:", "s:"), "rediss://")] {
             let error = String::from_utf8(client.run(&["import", source, "--dry-run"]).stderr).unwrap();
             assert!(error.contains(hint), "{source}: {error}");

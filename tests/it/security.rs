@@ -1,9 +1,14 @@
 //! Clusters that must stay apart, and secrets and tokens that change while nodes run.
 
+use std::io::{self, Read, Write};
+use std::net::{Shutdown, TcpListener, TcpStream};
 use std::path::Path;
+use std::sync::{Arc, Mutex};
+use std::thread;
 
 use serde_json::json;
 
+use crate::client::Client;
 use crate::server::{Server, command, eventually, free_port};
 
 const OLD: &str = "old-0123456789abcdefghijklmnopqrstuv";
@@ -146,4 +151,69 @@ fn other_users_cannot_read_the_files_of_a_node() {
         let path = entry.unwrap().path();
         assert_eq!(mode(&path), 0o600, "{}", path.display());
     }
+}
+
+/// Passes all connections on to a port. Returns its own port, and the bytes that it has received.
+fn relay_to(target: u16) -> (u16, Arc<Mutex<Vec<u8>>>) {
+    let listener = TcpListener::bind(("127.0.0.1", free_port())).unwrap();
+    let port = listener.local_addr().unwrap().port();
+    let heard = Arc::<Mutex<Vec<u8>>>::default();
+    let shared = heard.clone();
+    thread::spawn(move || {
+        for mut near in listener.incoming().flatten() {
+            let Ok(mut far) = TcpStream::connect(("127.0.0.1", target)) else { continue };
+            let [mut near_out, mut far_in] = [&near, &far].map(|stream| stream.try_clone().unwrap());
+            thread::spawn(move || {
+                io::copy(&mut far_in, &mut near_out).and(near_out.shutdown(Shutdown::Write))
+            });
+            let heard = shared.clone();
+            thread::spawn(move || {
+                let mut part = [0; 4096];
+                while let count @ 1.. = near.read(&mut part)? {
+                    heard.lock().unwrap().extend(&part[..count]);
+                    far.write_all(&part[..count])?;
+                }
+                far.shutdown(Shutdown::Write)
+            });
+        }
+    });
+    (port, heard)
+}
+
+#[test]
+fn a_token_goes_to_a_member_but_not_to_a_relay_at_its_address() {
+    let hub_port = free_port();
+    let mut client = Client::of(&[hub_port]);
+    let folder = client.folder.path().to_owned();
+    let made = client.run(&["token", "operator", "--scopes", "admin"]);
+    std::fs::write(folder.join("tokens"), made.stdout).unwrap();
+    let token = String::from_utf8(made.stderr).unwrap().trim().to_owned();
+    let guarded = ["--tokens-file", "tokens", "--cluster-secret", OLD];
+    let hub = start(&folder, "hub", hub_port, None, &guarded);
+    let _direct = start(&folder, "direct", free_port(), Some(&hub), &guarded);
+    let port = free_port();
+    let (relay, heard) = relay_to(port);
+    let address = format!("127.0.0.1:{relay}");
+    let _relayed = start(
+        &folder,
+        "relayed",
+        port,
+        Some(&hub),
+        &[&guarded[..], &["--advertise-address", &address]].concat(),
+    );
+    eventually("all have the key", || client.code(&["--token", &token, "put", "k", "1", "--ack", "3"]) == 0);
+
+    let explained = client.run(&["--token", &token, "explain", "k", "-o", "json"]);
+    client.ok(&["--token", &token, "explain", "k", "--partial"]);
+    client.ok(&["--token", &token, "backup", "--cluster", "file"]);
+
+    assert_eq!(explained.status.code(), Some(7));
+    let rows: Vec<serde_json::Value> = serde_json::from_slice(&explained.stdout).unwrap();
+    let holds = |id: &str| rows.iter().find(|row| row["member"] == id).unwrap()["holds"].to_string();
+    assert_eq!(holds("direct"), r#""value""#);
+    assert!(holds("relayed").contains("has not proved that it is relayed"), "{rows:?}");
+    client.nodes += &format!(",127.0.0.1:{port}");
+    client.ok(&["--token", &token, "explain", "k"]);
+    let heard = String::from_utf8_lossy(&heard.lock().unwrap()).into_owned();
+    assert!(heard.contains("GET /peer/proof?challenge=") && !heard.contains(&token));
 }

@@ -247,3 +247,26 @@ fn certificates_near_their_end_are_named_until_they_are_renewed() {
     eventually("a names the expiry", || says(&a, "the certificate of b expired"));
     assert!(!says(&a, "members remove"));
 }
+
+#[test]
+fn a_visit_needs_the_certificate_of_that_member() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    make(folder, "certs", &["a", "b"]);
+    let a = node(folder, "a", "certs", None);
+    let b = node(folder, "b", "certs", Some(a.port));
+    let ca = Some("certs/ca.pem");
+    eventually("both have the key", || is_stored(&kv(folder, a.port, ca, &["put", "k", "1", "--ack", "2"])));
+    let authority = std::fs::read_to_string(folder.join("certs/ca.pem")).unwrap();
+    let endpoints = [format!("https://127.0.0.1:{}", a.port)];
+    let client =
+        reknit::client::HttpClient::with(&endpoints, crate::server::PATIENCE, None, Some(&authority))
+            .unwrap();
+    let visit =
+        |member| client.at_member(member, &format!("127.0.0.1:{}", b.port)).unwrap().read("/status", &[]);
+
+    assert!(visit("b").is_ok());
+    assert!(visit("a").unwrap_err().to_string().contains("certificate"));
+    let explained = kv(folder, a.port, ca, &["explain", "k"]);
+    assert!(explained.status.success(), "{explained:?}");
+}

@@ -7,7 +7,7 @@ use std::path::Path;
 
 use serde::Deserialize;
 
-use super::node;
+use super::node::{self, BackupLacks};
 use super::sources::{BackupSource, BackupSources, ListedMember, read};
 use crate::cli::failure::CliFailure;
 use crate::cli::progress::ProgressLine;
@@ -41,7 +41,7 @@ struct ListedReplica {
 }
 
 /// Writes each partition that a reachable node serves. Returns what the backup lacks.
-pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<Option<String>, CliFailure> {
+pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<BackupLacks, CliFailure> {
     let mut partitions: Vec<ListedPartition> = read(client, "/partitions")?;
     let members: Vec<ListedMember> = read(client, "/members/")?;
     let members: Vec<_> = members.into_iter().filter(ListedMember::belongs).collect();
@@ -57,7 +57,9 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
     if partitions.is_empty() {
         let (best, _) = plan(&[], &sources.nodes, &BTreeSet::new()).pop_first().ok_or_else(no_data)?;
         sources.catch_up(&best, members.iter().map(|member| &member.id));
-        return node::save(&sources.nodes[&best].client, file, name);
+        let mut lacks = node::save(&sources.nodes[&best].client, file, name)?;
+        lacks.writes.extend(sources.missed.into_values());
+        return Ok(lacks);
     }
     let mut joined = JoinedBackup { file, encoder: None, saved: BTreeSet::new() };
     let failed = |error| CliFailure::Io(name.display().to_string(), error);
@@ -95,7 +97,9 @@ pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<
     let encoder = encoder.ok_or_else(no_data)?;
     encoder.finish(joined.file).map_err(failed)?;
     file.rewind().map_err(failed)?;
-    node::gap_in(file).map_err(|error| node::failure(name, error))
+    let mut lacks = node::lacks_of(file).map_err(|error| node::failure(name, error))?;
+    lacks.writes.extend(sources.missed.into_values());
+    Ok(lacks)
 }
 
 /// Spreads the partitions that are not saved yet over the nodes that serve them.

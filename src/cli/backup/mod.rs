@@ -15,19 +15,19 @@ use super::failure::CliFailure;
 use super::output::OutputFile;
 use super::show::warn;
 use crate::client::{ClientError, HttpClient};
-use node::failure;
+use node::{BackupLacks, failure};
 pub use restore::RestoreArguments;
 
 /// The arguments of `reknit backup`.
 #[derive(Args)]
 pub struct BackupArguments {
-    /// File to write; replaced only after a complete backup. `-` is standard output
+    /// File to write; replaced only after a complete backup, or with --partial. `-` is standard output
     file: PathBuf,
-    /// Save the keys of all reachable members, and name the others
+    /// Save the keys of all members
     #[arg(long)]
     cluster: bool,
-    /// With --cluster: leave out keys that no reachable node holds, instead of failing
-    #[arg(long = "partial", requires = "cluster")]
+    /// Succeed although the backup lacks some keys, or the writes of a member that cannot be reached
+    #[arg(long = "partial")]
     may_be_partial: bool,
 }
 
@@ -41,31 +41,44 @@ impl BackupArguments {
                 "a backup is no text; name a file, or redirect the output".into(),
             ));
         }
-        match &mut output {
-            output if !self.cluster => {
-                if let Some(gap) = node::save(client, output.file(), &self.file)? {
-                    warn(&format!("warning: {gap}; `reknit backup --cluster` saves all keys"));
-                }
-            }
+        let lacks = match &mut output {
+            output if !self.cluster => node::save(client, output.file(), &self.file)?,
             // A pipe could not take back the part of a node that fails.
             OutputFile::Stream(stream) => {
                 let folder = std::env::temp_dir();
                 let mut copy = tempfile::tempfile().map_err(|error| failure(&folder, error.into()))?;
-                self.save_cluster(client, &mut copy, &folder)?;
+                let lacks = self.save_cluster(client, &mut copy, &folder)?;
                 copy.rewind().and_then(|()| io::copy(&mut copy, stream)).map_err(failed)?;
+                lacks
             }
             output => self.save_cluster(client, output.file(), &self.file)?,
+        };
+        let remedy = if self.cluster { "" } else { "; `reknit backup --cluster` saves all keys" };
+        let lacks = Vec::from_iter(lacks.gap.map(|gap| gap + remedy).into_iter().chain(lacks.writes));
+        for lack in &lacks {
+            warn(&format!("warning: {lack}"));
         }
-        output.finish().map_err(failed)
+        if lacks.is_empty() || self.may_be_partial {
+            return output.finish().map_err(failed);
+        }
+        let path = output.finish_partial().map_err(failed)?;
+        let place = path.map_or(String::new(), |path| format!(" in {}", path.display()));
+        Err(CliFailure::Incomplete(format!("the backup{place} is incomplete; --partial allows that")))
     }
 
-    fn save_cluster(&self, client: &HttpClient, file: &mut File, name: &Path) -> Result<(), CliFailure> {
-        let Some(gap) = cluster::save(client, file, name)? else { return Ok(()) };
-        if self.may_be_partial {
-            warn(&format!("warning: {gap}"));
-            return Ok(());
+    fn save_cluster(
+        &self,
+        client: &HttpClient,
+        file: &mut File,
+        name: &Path,
+    ) -> Result<BackupLacks, CliFailure> {
+        match cluster::save(client, file, name)? {
+            BackupLacks { gap: Some(gap), .. } if !self.may_be_partial => {
+                let outcome =
+                    "nothing was saved; `reknit partitions` shows why, and --partial saves the other keys";
+                Err(CliFailure::Stopped(Box::new(ClientError::Unreachable(gap).into()), outcome.into()))
+            }
+            lacks => Ok(lacks),
         }
-        let outcome = "nothing was saved; `reknit partitions` shows why, and --partial saves the other keys";
-        Err(CliFailure::Stopped(Box::new(ClientError::Unreachable(gap).into()), outcome.into()))
     }
 }

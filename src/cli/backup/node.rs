@@ -6,37 +6,44 @@ use std::path::Path;
 
 use crate::cli::failure::CliFailure;
 use crate::cli::progress::ProgressLine;
-use crate::cli::show::warn;
 use crate::cli::transfer::{copy, cut_off};
 use crate::client::{ClientError, HttpClient};
 use crate::storage::StorageError;
 use crate::storage::backup::{self, BackupError};
 
+/// The data that a backup lacks, as sentences.
+#[derive(Default)]
+pub(super) struct BackupLacks {
+    /// Keys that it does not cover.
+    pub gap: Option<String>,
+    /// Corrupt records, and members whose writes it could not get.
+    pub writes: Vec<String>,
+}
+
 /// Writes the backup of a node to the file with this name. Returns what it lacks.
-pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<Option<String>, CliFailure> {
+pub(super) fn save(client: &HttpClient, file: &mut File, name: &Path) -> Result<BackupLacks, CliFailure> {
     let answer = match client.open("/backup", &[("stream", b"true".to_vec())]) {
         // Nodes of earlier releases do not know the parameter.
         Err(ClientError::Refused(problem)) if problem.status == 400 => client.open("/backup", &[]),
         answer => answer,
     };
     let mut tee = Tee { from: ProgressLine::new(answer?), to: file, name, failure: None };
-    let gap = gap_in(&mut tee).map_err(|error| tee.failure.take().unwrap_or_else(|| failure(name, error)))?;
+    let lacks =
+        lacks_of(&mut tee).map_err(|error| tee.failure.take().unwrap_or_else(|| failure(name, error)))?;
     // The check stops early at a later format.
     copy(&mut tee.from, tee.to, &name.display().to_string())?;
-    Ok(gap)
+    Ok(lacks)
 }
 
-/// Checks a new backup, warns of its corrupt records, and says which keys it does not cover.
-pub(super) fn gap_in(bytes: &mut dyn Read) -> Result<Option<String>, BackupError> {
+/// Checks a new backup.
+pub(super) fn lacks_of(bytes: &mut dyn Read) -> Result<BackupLacks, BackupError> {
     match backup::inspect(&mut BufReader::with_capacity(64 << 10, bytes)) {
         // The node runs a later release than this program.
-        Err(BackupError::Storage(StorageError::Format(_))) => Ok(None),
+        Err(BackupError::Storage(StorageError::Format(_))) => Ok(BackupLacks::default()),
         content => {
             let content = content?;
-            if let Some(damage) = content.damage() {
-                warn(&format!("warning: {damage}"));
-            }
-            Ok(content.coverage()?.gap(b""))
+            let writes = Vec::from_iter(content.damage());
+            Ok(BackupLacks { gap: content.coverage()?.gap(b""), writes })
         }
     }
 }

@@ -38,6 +38,9 @@ pub struct RestoreArguments {
     /// Check the file and list the keys that it has, but write nothing
     #[arg(long)]
     dry_run: bool,
+    /// Succeed although the backup is partial, or has corrupt records
+    #[arg(long = "partial")]
+    may_be_partial: bool,
 }
 
 impl RestoreArguments {
@@ -49,17 +52,33 @@ impl RestoreArguments {
         let mut records =
             BackupRecords::prepare(BufReader::new(ProgressLine::new(&file)), prefix).map_err(failed)?;
         file.rewind().map_err(|error| failed(error.into()))?;
-        if let Some(gap) = records.coverage.gap(prefix) {
+        let gap = records.coverage.gap(prefix);
+        if let Some(gap) = &gap {
             warn(&format!("warning: {gap}; restore the backups of the other nodes, too"));
         }
         if let Some(damage) = &records.damage {
             warn(&format!("warning: {damage}"));
         }
-        if self.dry_run {
-            return self.list(output, &file, &mut records);
+        let corrupt = match self.dry_run {
+            true => self.list(output, &file, &mut records)?,
+            false => self.restore(client, output, &file, &mut records)?,
+        };
+        if self.may_be_partial || gap.is_none() && records.damage.is_none() && corrupt == 0 {
+            return Ok(());
         }
+        Err(CliFailure::Incomplete("the backup is incomplete; --partial allows that".into()))
+    }
+
+    /// Writes the keys, and prints their numbers. Returns the number of corrupt records.
+    fn restore(
+        &self,
+        client: &HttpClient,
+        output: OutputFormat,
+        file: &InputFile,
+        records: &mut BackupRecords,
+    ) -> Result<u64, CliFailure> {
         let mut summary = RestoreSummary::default();
-        self.write(client, &file, &mut records, &mut summary).map_err(|why| {
+        let corrupt = self.write(client, file, records, &mut summary).map_err(|why| {
             let outcome = format!(
                 "at least {} keys were restored; the command can be repeated. \
                  A large collection may be incomplete, and then needs --overwrite",
@@ -73,23 +92,29 @@ impl RestoreArguments {
                 summary.kept
             ));
         } else if summary.restored + summary.expired == 0 {
-            warn(&format!("note: the backup has no keys that start with \"{}\"", keys::to_text(prefix)));
+            warn(&format!(
+                "note: the backup has no keys that start with \"{}\"",
+                keys::to_text(&self.prefix.0)
+            ));
         }
-        show(output, &serde_json::to_vec(&summary).expect("our structs serialize"), status_table)
+        show(output, &serde_json::to_vec(&summary).expect("our structs serialize"), status_table)?;
+        Ok(corrupt)
     }
 
-    /// Prints the name of each key that has a sound version other than a delete.
+    /// Prints the name of each key that has a sound version other than a delete. Returns the number of corrupt records.
     fn list(
         &self,
         output: OutputFormat,
         file: &InputFile,
         records: &mut BackupRecords,
-    ) -> Result<(), CliFailure> {
+    ) -> Result<u64, CliFailure> {
         let failed = |error| failure(&self.file, error);
         let mut reader = BackupReader::open(BufReader::new(file)).map_err(failed)?;
         let mut last = None;
+        let mut corrupt = 0;
         while let Some(row) = reader.next_row().map_err(failed)? {
             let Some((key, record)) = records.record(row).map_err(failed)? else { continue };
+            corrupt += u64::from(!record.is_sound());
             let owner = key.owner().unwrap_or(key);
             let has_value = record.is_sound() && record.versions().iter().any(|version| !version.tombstone);
             if has_value && last.replace(owner.clone()).as_ref() != Some(&owner) {
@@ -100,16 +125,18 @@ impl RestoreArguments {
                 print(format!("{line}\n").as_bytes())?;
             }
         }
-        Ok(())
+        Ok(corrupt)
     }
 
+    /// Returns the number of corrupt records.
     fn write(
         &self,
         client: &HttpClient,
         file: &InputFile,
         records: &mut BackupRecords,
         summary: &mut RestoreSummary,
-    ) -> Result<(), CliFailure> {
+    ) -> Result<u64, CliFailure> {
+        let mut corrupt = 0;
         let failed = |error| failure(&self.file, error);
         let mut reader = BackupReader::open(BufReader::new(ProgressLine::new(file))).map_err(failed)?;
         let new_request = || (SpooledTempFile::new(MEMORY_BYTES_MAX), 0, 0);
@@ -122,6 +149,7 @@ impl RestoreArguments {
                 (lines, count, bytes) = new_request();
             }
             if !record.is_sound() {
+                corrupt += 1;
                 warn(&format!("left out: the record of {} was corrupt", keys::to_text(key.as_bytes())));
             } else if record.versions().iter().any(|version| !version.tombstone) {
                 let mut line = Vec::new();
@@ -130,7 +158,8 @@ impl RestoreArguments {
                 (count, bytes) = (count + 1, bytes + line.len());
             }
         }
-        self.send(client, lines, count, summary)
+        self.send(client, lines, count, summary)?;
+        Ok(corrupt)
     }
 
     fn send(

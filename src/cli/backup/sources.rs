@@ -4,14 +4,13 @@
 //! the rules of the cluster.
 #![allow(clippy::disallowed_methods, reason = "a client waits for its nodes in real time")]
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 use std::time::Duration;
 
 use serde::Deserialize;
 use serde::de::DeserializeOwned;
 
 use crate::cli::failure::{CliFailure, check_sync, not_understood};
-use crate::cli::show::warn;
 use crate::client::HttpClient;
 
 /// Maximum number of members that are asked at once.
@@ -72,23 +71,24 @@ pub(super) struct BackupSources {
     pub nodes: BTreeMap<String, BackupSource>,
     /// The reason for each other member.
     silent: BTreeMap<String, String>,
-    /// The members that a warning has named.
-    missed: BTreeSet<String>,
+    /// The members whose writes a source could not fetch, each with a sentence that says so.
+    pub missed: BTreeMap<String, String>,
     retries: u32,
 }
 
 impl BackupSources {
     /// Asks all members. The URLs in `--node` come first, because the addresses of members may be private.
     pub fn meet(client: &HttpClient, members: &[ListedMember]) -> BackupSources {
-        let ask = |address: &str| ask(client, address, members.len()).map_err(|failure| failure.to_string());
-        let mut nodes: BTreeMap<_, _> = client.endpoints().iter().filter_map(|url| ask(url).ok()).collect();
+        let named = |url: &String| ask(client.at(url).ok()?, members.len()).ok();
+        let visit =
+            |member: &ListedMember| ask(client.at_member(&member.id, &member.address)?, members.len());
+        let mut nodes: BTreeMap<_, _> = client.endpoints().iter().filter_map(named).collect();
         nodes.retain(|id, _| members.iter().any(|member| member.id == *id));
         let others: Vec<_> = members.iter().filter(|member| !nodes.contains_key(&member.id)).collect();
         let mut silent = BTreeMap::new();
         for group in others.chunks(QUESTIONS_MAX) {
             std::thread::scope(|scope| {
-                let answers: Vec<_> =
-                    group.iter().map(|member| scope.spawn(|| ask(&member.address))).collect();
+                let answers: Vec<_> = group.iter().map(|member| scope.spawn(|| visit(member))).collect();
                 for (ListedMember { id, address, .. }, answer) in group.iter().zip(answers) {
                     let reason = match answer.join().expect("a request does not panic") {
                         Ok((found, source)) if found == *id => {
@@ -96,25 +96,24 @@ impl BackupSources {
                             continue;
                         }
                         Ok((found, _)) => format!("{address} belongs to {found}; add its URL to --node"),
-                        Err(reason) => reason,
+                        Err(failure) => failure.to_string(),
                     };
                     silent.insert(id.clone(), reason);
                 }
             });
         }
-        BackupSources { nodes, silent, missed: BTreeSet::new(), retries: 0 }
+        BackupSources { nodes, silent, missed: BTreeMap::new(), retries: 0 }
     }
 
-    /// Lets a source fetch what these members have. Warns of each member for which that fails.
+    /// Lets a source fetch what these members have. Remembers each member for which that fails.
     pub fn catch_up<'a>(&mut self, source: &str, members: impl Iterator<Item = &'a String>) {
         for member in members.filter(|member| *member != source) {
             let Err(failure) = self.sync(source, member) else { continue };
             let reason = self.silent.get(member).cloned().unwrap_or_else(|| {
                 format!("{source} cannot fetch them ({failure}); also back up {member} without --cluster")
             });
-            if self.missed.insert(member.clone()) {
-                warn(&format!("warning: the backup lacks writes that only {member} has: {reason}"));
-            }
+            let lack = format!("the backup lacks writes that only {member} has: {reason}");
+            self.missed.entry(member.clone()).or_insert(lack);
         }
     }
 
@@ -136,8 +135,7 @@ impl BackupSources {
     }
 }
 
-fn ask(client: &HttpClient, address: &str, members: usize) -> Result<(String, BackupSource), CliFailure> {
-    let client = client.at(address)?;
+fn ask(client: HttpClient, members: usize) -> Result<(String, BackupSource), CliFailure> {
     let SourceStatus { node, alive_count, peers } = read(&client, "/status")?;
     let handicap = SourceHandicap {
         is_copying: node.mode == "syncing",

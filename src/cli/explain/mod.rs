@@ -4,7 +4,9 @@
 
 mod witness;
 
+use std::cell::LazyCell;
 use std::cmp::Reverse;
+use std::collections::BTreeMap;
 use std::io::Write;
 use std::path::{Path, PathBuf};
 
@@ -16,7 +18,7 @@ use super::keys;
 use super::options::OutputFormat;
 use super::output::OutputFile;
 use super::show::{print, print_json, print_table, text, time_text};
-use crate::client::HttpClient;
+use crate::client::{ClientError, HttpClient};
 use crate::explain::replay::{self, ReplayOptions};
 use crate::explain::{self, FactsOfKey, KnownCast, ValueAccount, value_text};
 use crate::model::{Key, WallTime};
@@ -37,6 +39,9 @@ pub struct ExplainArguments {
     /// Put made-up values into the scenario, as for a bug report
     #[arg(long, requires = "scenario")]
     without_values: bool,
+    /// Succeed although some members do not answer
+    #[arg(long = "partial")]
+    may_be_partial: bool,
 }
 
 /// All that the members have said.
@@ -54,12 +59,17 @@ pub fn explain(
     arguments: &ExplainArguments,
 ) -> Result<(), CliFailure> {
     let (mut members, mut failure) = (Vec::new(), None);
+    let named = LazyCell::new(|| named_nodes(client));
     for member in witness::read(client, "/members/", &[])?.as_array().into_iter().flatten() {
-        let answer = MemberWitness::ask(client, member, &arguments.key).unwrap_or_else(|error| {
-            let reason = error.to_string();
-            failure = Some(error);
-            Err(reason)
-        });
+        let id = text(member, "id");
+        let visit = visit(client, &id, &text(member, "address"))
+            .or_else(|error| named.get(&id).cloned().ok_or(error));
+        let answer =
+            visit.and_then(|client| MemberWitness::ask(&client, &id, &arguments.key)).map_err(|error| {
+                let reason = error.to_string();
+                failure = Some(error);
+                reason
+            });
         members.push((member.clone(), answer));
     }
     let hearing = Hearing::of(members, arguments.element.as_ref().map(String::as_bytes));
@@ -73,11 +83,35 @@ pub fn explain(
     }
     match (failure, &arguments.scenario) {
         (Some(failure), _) if hearing.witnesses().next().is_none() => {
-            Err(CliFailure::NoMemberAnswered(Box::new(failure)))
+            return Err(CliFailure::NoMemberAnswered(Box::new(failure)));
         }
-        (_, Some(path)) => hearing.write_scenario(client, path, arguments.without_values),
-        (_, None) => Ok(()),
+        (_, Some(path)) => hearing.write_scenario(client, path, arguments.without_values)?,
+        (_, None) => {}
     }
+    let silent = hearing.silent_members();
+    if silent.is_empty() || arguments.may_be_partial {
+        return Ok(());
+    }
+    Err(CliFailure::Incomplete(format!(
+        "the versions at {} are unknown; --partial allows that",
+        silent.join(", ")
+    )))
+}
+
+/// A client for a member at its own address.
+fn visit(client: &HttpClient, id: &str, address: &str) -> Result<HttpClient, CliFailure> {
+    let client = client.at_member(id, address)?;
+    // Without a token, nothing has been proved. The private address of a site may lead to another node here.
+    match witness::node_at(&client)? {
+        found if found == id => Ok(client),
+        found => Err(ClientError::Unreachable(format!("{address} belongs to {found}")).into()),
+    }
+}
+
+/// The nodes at the URLs in `--node`, by name.
+fn named_nodes(client: &HttpClient) -> BTreeMap<String, HttpClient> {
+    let clients = client.endpoints().iter().filter_map(|url| client.at(url).ok());
+    clients.filter_map(|client| Some((witness::node_at(&client).ok()?, client))).collect()
 }
 
 impl<'a> Hearing<'a> {
@@ -103,6 +137,13 @@ impl<'a> Hearing<'a> {
             cast.learn_origins(witness.facts.rows.values().flat_map(|row| row.held.iter().chain(&row.met)));
         }
         Hearing { element, members, cast }
+    }
+
+    /// Those that still belong to the cluster, and have not answered.
+    fn silent_members(&self) -> Vec<String> {
+        let silent = self.members.iter().filter(|(_, answer)| answer.is_err()).map(|(member, _)| member);
+        let belongs = |member: &&Json| member["state"] != "left" && member["state"] != "forgotten";
+        silent.filter(belongs).map(|member| text(member, "id")).collect()
     }
 
     fn witnesses(&self) -> impl Iterator<Item = (&str, &MemberWitness)> {

@@ -7,7 +7,7 @@ use std::time::SystemTime;
 use serde::Deserialize;
 use serde_json::Value as Json;
 
-use crate::api::exported_row;
+use crate::api::{BEGINS_EXPORT, ENDS_EXPORT, exported_row};
 use crate::cli::failure::{CliFailure, not_understood};
 use crate::cli::show::text;
 use crate::client::{ClientError, HttpClient};
@@ -65,26 +65,14 @@ struct VersionHeader {
 }
 
 impl MemberWitness {
-    /// `Err` within the result says why the node at the member's address is another one.
-    pub fn ask(
-        client: &HttpClient,
-        member: &Json,
-        key: &Key,
-    ) -> Result<Result<MemberWitness, String>, CliFailure> {
-        let (id, address) = (text(member, "id"), text(member, "address"));
-        let client = client.at(&address)?;
-        // The private address of a site may lead to another node here.
-        let found = text(&read(&client, "/status", &[])?["node"], "id");
-        if found != id {
-            return Ok(Err(format!("{address} belongs to {found}")));
-        }
-        let (millis, clock_lead) = clock_of(&client, &id)?;
-        let answer: ExplainAnswer =
-            serde_json::from_value(read(&client, &format!("/kv/{key}?explain"), &[])?)
-                .map_err(not_understood)?;
+    /// Asks the member `id`, to which `client` leads.
+    pub fn ask(client: &HttpClient, id: &str, key: &Key) -> Result<MemberWitness, CliFailure> {
+        let (millis, clock_lead) = clock_of(client, id)?;
+        let answer: ExplainAnswer = serde_json::from_value(read(client, &format!("/kv/{key}?explain"), &[])?)
+            .map_err(not_understood)?;
         let policy = Policy::from_names(&answer.policy, answer.strategy.as_deref());
         let policy = policy.map_err(|error| ClientError::Answer(error.to_string()))?;
-        let (exported, mut rows) = export_of(&client, key)?;
+        let (exported, mut rows) = export_of(client, key)?;
         let mut held = rows.remove(key).unwrap_or_default().held;
         // An export leaves out expired values.
         let expired = answer.versions.iter().filter(|header| header.fate.as_deref() == Some("expired"));
@@ -103,15 +91,20 @@ impl MemberWitness {
             }
             _ => None,
         };
-        Ok(Ok(MemberWitness {
+        Ok(MemberWitness {
             facts: FactsOfKey { key: key.clone(), policy, millis, rows },
             exported,
             collection,
             has_open_poll: answer.decisions.iter().any(|decision| decision.rule == "open poll"),
             partition: answer.partition,
             clock_lead,
-        }))
+        })
     }
+}
+
+/// The name of the node to which a client leads.
+pub(super) fn node_at(client: &HttpClient) -> Result<String, CliFailure> {
+    Ok(text(&read(client, "/status", &[])?["node"], "id"))
 }
 
 pub(super) fn read(client: &HttpClient, path: &str, query: &[(&str, Vec<u8>)]) -> Result<Json, CliFailure> {
@@ -142,6 +135,9 @@ fn export_of(client: &HttpClient, key: &Key) -> Result<(Vec<Json>, BTreeMap<Key,
         if row == *key {
             let line: Json = serde_json::from_str(&line).map_err(not_understood)?;
             exported = line["versions"].as_array().cloned().unwrap_or_default();
+            for version in exported.iter_mut().filter_map(Json::as_object_mut) {
+                version.retain(|name, _| name != BEGINS_EXPORT && name != ENDS_EXPORT);
+            }
         } else if row.owner().as_ref() != Some(key) {
             break;
         } else if rows.len() >= ROWS_MAX {

@@ -7,11 +7,13 @@ use serde::Deserialize;
 use serde::de::{Deserializer, Error as _, MapAccess, Visitor};
 use serde_json::value::RawValue;
 
+use super::consul_doubt::ConsulDoubt;
 use super::record::{
     FilePlace, FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord, foreign_key, from_base64,
     key_of, quoted,
 };
 use crate::api::collection_json::parse_kind;
+use crate::api::{BEGINS_EXPORT, ENDS_EXPORT, ExportEnds};
 use crate::cli::arguments::ImportFormat;
 use crate::cli::items::is_json;
 use crate::cli::json_text::compact;
@@ -49,6 +51,7 @@ pub(super) fn record(
     object: &str,
     format: ImportFormat,
     remarks: &mut FileRemarks,
+    doubt: &mut ConsulDoubt,
 ) -> Result<Option<ImportRecord>, ImportError> {
     let mut fields: ObjectFields<'_> = serde_json::from_str(object).map_err(|error| {
         let place = FilePlace { line: place.line + error.line().saturating_sub(1), ..place };
@@ -61,14 +64,31 @@ pub(super) fn record(
     if fields.0.len() == 1 && fields.get("header").is_some_and(|header| header.get().contains("revision")) {
         return Ok(None);
     }
+    let is_detected = format == ImportFormat::Auto;
+    let format = if is_detected { fields.format() } else { format };
+    match format {
+        ImportFormat::Consul => doubt.add_consul(),
+        ImportFormat::Json if is_detected => doubt.add_plain(place, fields.value_for_consul().as_deref()),
+        _ => {}
+    }
     let mut remark = |text: String| remarks.add(place, text);
-    let read = match if format == ImportFormat::Auto { fields.format() } else { format } {
-        ImportFormat::Export => fields.export(object),
-        ImportFormat::Consul => fields.consul(),
+    let read = match format {
+        ImportFormat::Consul => fields.consul(&mut remark),
         ImportFormat::Etcd => fields.etcd(&mut remark),
         ImportFormat::Auto | ImportFormat::Json | ImportFormat::Csv => fields.plain(&mut remark),
+        ImportFormat::Export => fields.export(object, &mut remarks.export_ends),
     };
     read.map(|(key, action)| Some(ImportRecord { place, key, action })).map_err(invalid)
+}
+
+/// The first line of an export without its mark. The node would otherwise miss the last line if an option leaves that out.
+fn without_beginning(line: &str) -> Result<String, serde_json::Error> {
+    let mut line: serde_json::Value = serde_json::from_str(line)?;
+    let versions = line.get_mut("versions").and_then(serde_json::Value::as_array_mut);
+    for version in versions.into_iter().flatten().filter_map(serde_json::Value::as_object_mut) {
+        version.remove(BEGINS_EXPORT);
+    }
+    Ok(line.to_string())
 }
 
 /// Line ends and indentation belong to the file, and not to a value within it.
@@ -97,17 +117,32 @@ impl<'a> ObjectFields<'a> {
         }
     }
 
+    /// The `value`, unless its type or another field shows that the object is a plain one.
+    fn value_for_consul(&self) -> Option<String> {
+        let has_plain_field = PLAIN_FIELDS[2..].iter().any(|name| self.get(name).is_some());
+        self.string("value").ok().filter(|_| !has_plain_field).map(Option::unwrap_or_default)
+    }
+
+    fn remark_unknown(&self, known: &[&str], remark: &mut dyn FnMut(String)) {
+        for name in self.0.keys().filter(|name| !known.iter().any(|known| known.eq_ignore_ascii_case(name))) {
+            remark(format!("the field {} is left out", quoted(name)));
+        }
+    }
+
     fn plain(&self, remark: &mut dyn FnMut(String)) -> Result<(Key, ImportAction), String> {
+        let operation = self.scalar("op");
+        if !matches!(operation.as_str(), "" | "put") {
+            return Err(format!(
+                "an import cannot run the operation {}; send it to /batch",
+                quoted(&operation)
+            ));
+        }
         let key = key_of(from_text(self.key()?.into_bytes())?)?;
         let content_type = self.string("content_type")?;
         let Some((value, default_type)) = self.value(content_type.as_deref())? else {
             return self.without_value().map(|action| (key, action));
         };
-        for name in
-            self.0.keys().filter(|name| !PLAIN_FIELDS.iter().any(|known| known.eq_ignore_ascii_case(name)))
-        {
-            remark(format!("the field {} is left out", quoted(name)));
-        }
+        self.remark_unknown(&PLAIN_FIELDS, remark);
         let expiry = ImportExpiry::parse(&self.scalar("ttl"), &self.scalar("expires_at"))?;
         Ok((key, ImportAction::put(value, content_type.as_deref().unwrap_or(default_type), expiry)?))
     }
@@ -117,6 +152,9 @@ impl<'a> ObjectFields<'a> {
         let binary = |name, text: String| Ok(Some((from_base64(name, &text)?, "application/octet-stream")));
         match (self.get("value"), self.string("value_base64")?) {
             (Some(_), Some(_)) => Err("use either `value` or `value_base64`, not both".into()),
+            (Some(_), None) | (None, Some(_)) if self.string("base64")?.is_some() => {
+                Err("use only one of `value`, `value_base64` and `base64`".into())
+            }
             (None, Some(base64)) => binary("value_base64", base64),
             (Some(json), None) => {
                 let string = serde_json::from_str::<String>(json.get()).ok();
@@ -156,7 +194,17 @@ impl<'a> ObjectFields<'a> {
     }
 
     /// Consul's flags become a parameter of the media type, which is where `/v1/kv` keeps them.
-    fn consul(&self) -> Result<(Key, ImportAction), String> {
+    fn consul(&self, remark: &mut dyn FnMut(String)) -> Result<(Key, ImportAction), String> {
+        for name in ["namespace", "partition"] {
+            let space = self.scalar(name);
+            if !matches!(space.as_str(), "" | "default") {
+                return Err(format!("the key is in the {name} {}; move that into the key", quoted(&space)));
+            }
+        }
+        if self.get("flags").is_some() && self.flags().is_none() {
+            return Err(format!("`flags` must be a whole number, not {}", quoted(&self.scalar("flags"))));
+        }
+        self.remark_unknown(&CONSUL_FIELDS, remark);
         let value = self.string("value")?.unwrap_or_default();
         let value = from_base64("value", &value).map_err(|reason| {
             format!("{reason}, as Consul writes it beside `flags`; for plain values, use --format json")
@@ -182,18 +230,27 @@ impl<'a> ObjectFields<'a> {
     }
 
     /// Checks only what all formats of exports have in common. The node reads the rest.
-    fn export(&self, object: &str) -> Result<(Key, ImportAction), String> {
-        let key = self.key()?;
-        let key = crate::api::exported_key(&key).map_err(|error| format!("{}: {error}", quoted(&key)))?;
+    fn export(&self, object: &str, ends: &mut ExportEnds) -> Result<(Key, ImportAction), String> {
         let versions = self.get("versions").ok_or_else(|| self.missing("versions"))?;
         let versions: Vec<ObjectFields<'_>> =
             serde_json::from_str(versions.get()).map_err(|error| format!("`versions`: {}", cause(&error)))?;
+        let has_mark = |name| versions.iter().any(|version| version.scalar(name) == "true");
+        let begins = has_mark(BEGINS_EXPORT);
+        ends.count(begins, has_mark(ENDS_EXPORT));
+        let key = self.key()?;
+        let key = crate::api::exported_key(&key).map_err(|error| format!("{}: {error}", quoted(&key)))?;
         for version in versions {
             let base64 = version.string("base64")?.map(|text| from_base64("base64", &text)).transpose()?;
             let value = base64.or(version.string("text")?.map(String::into_bytes));
             if value.is_some_and(|value| value.len() > Version::VALUE_BYTES_MAX) {
                 return Err(too_large());
             }
+        }
+        if begins {
+            return Ok((
+                key,
+                ImportAction::Versions(without_beginning(object).map_err(|error| cause(&error))?),
+            ));
         }
         // JSON has line ends only between its tokens.
         Ok((key, ImportAction::Versions(object.replace(['\r', '\n'], " "))))

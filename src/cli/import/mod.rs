@@ -3,6 +3,7 @@
 //! [`records`] turns bytes into records: `rows` and `table` read CSV, `objects` and `fields` read JSON. `redis` reads servers and dumps.
 
 mod check;
+mod consul_doubt;
 mod fields;
 mod objects;
 mod reader;
@@ -17,8 +18,8 @@ use std::io::{self, Read};
 pub use reader::{ImportRecords, records};
 pub use record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
 
-use super::arguments::ImportArguments;
-use super::failure::CliFailure;
+use super::arguments::{ImportArguments, ImportFormat};
+use super::failure::{CliFailure, not_understood};
 use super::options::OutputFormat;
 use super::progress::ProgressLine;
 use super::show::{print, print_rows, show, status_table, warn};
@@ -26,8 +27,8 @@ use crate::cli::input::InputFile;
 use crate::client::HttpClient;
 use crate::old_names;
 use check::ImportCheck;
-use redis::RedisOrigin;
-use send::NumberedRecord;
+use redis::{RedisOrigin, RedisRecords};
+use send::{ImportResume, NumberedRecord};
 
 /// A smaller difference to the node's clock cannot be measured, because the node tells whole seconds.
 const CLOCK_DIFFERENCE_MIN: u64 = 2000;
@@ -45,6 +46,9 @@ impl ImportArguments {
             source.read_rest().map_err(failure)?;
             return self.import_redis(client, output, &RedisOrigin::Dump(&source));
         }
+        if self.strings_only {
+            return Err(CliFailure::Argument("--strings-only applies only to a Redis or its dump".into()));
+        }
         self.import_text(client, output, &source, &head)
     }
 
@@ -54,6 +58,19 @@ impl ImportArguments {
         output: OutputFormat,
         origin: &RedisOrigin<'_>,
     ) -> Result<(), CliFailure> {
+        if self.format != ImportFormat::Auto || self.encoding.is_some() {
+            return Err(CliFailure::Argument(
+                "--format and --encoding do not apply to a Redis or its dump".into(),
+            ));
+        }
+        let resume = match origin {
+            RedisOrigin::Dump(_) => ImportResume::Skip,
+            RedisOrigin::Server(..) if self.skip == 0 => ImportResume::Repeat,
+            RedisOrigin::Server(..) => {
+                let reason = "--skip could leave out any keys of a server, whose order changes; repeat the whole import";
+                return Err(CliFailure::Argument(reason.into()));
+            }
+        };
         let (open, mut ahead) =
             (|| origin.records(now, self.strings_only).map_err(|error| self.refused(error)), 0);
         // A server is read only once, because its keys change.
@@ -61,17 +78,40 @@ impl ImportArguments {
             let mut records = open()?;
             let check = records.check(self.skip).map_err(|error| self.refused(error))?;
             if self.dry_run {
-                return show_plan(output, &records.summary(&check.counts), check.preview);
+                show_plan(output, &records.summary(&check.counts), check.preview)?;
+                return self.check_left_out(&records);
             }
             ahead = if check.has_deadlines { clock_lead(client) } else { 0 };
         }
         let mut records = open()?;
-        let counts = records.send(client, self.skip, || now().saturating_add_signed(ahead))?;
+        let counts = records.send(client, self.skip, || now().saturating_add_signed(ahead), resume)?;
         if let Some(error) = records.error.take() {
             let outcome = format!("{} keys were stored; repeat the import", counts.keys);
             return Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome));
         }
-        show(output, &records.summary(&counts), status_table)
+        show(output, &records.summary(&counts), status_table)?;
+        self.check_left_out(&records)
+    }
+
+    fn check_left_out(&self, records: &RedisRecords<'_>) -> Result<(), CliFailure> {
+        records.gaps.iter().try_for_each(|gap| self.check_gap(Some(gap)))?;
+        match records.misfits() {
+            count @ 1.. if !self.skip_invalid => Err(CliFailure::Incomplete(format!(
+                "{}: {count} keys or parts of keys are left out, as the summary shows; --skip-invalid allows that",
+                self.name()
+            ))),
+            _ => Ok(()),
+        }
+    }
+
+    /// Fails if the source is only a part, and `--partial` does not allow that.
+    fn check_gap(&self, gap: Option<&str>) -> Result<(), CliFailure> {
+        let Some(gap) = gap else { return Ok(()) };
+        if !self.may_be_partial {
+            return Err(CliFailure::Incomplete(format!("{}: {gap}. --partial accepts a part", self.name())));
+        }
+        warn(&format!("note: {}: {gap}", self.name()));
+        Ok(())
     }
 
     /// Imports a file whose first bytes were read already.
@@ -102,7 +142,11 @@ impl ImportArguments {
             && rest.peek().is_some_and(|(_, read)| is_export(read))
             && source.drop_copy()
         {
-            return self.send_versions(client, output, rest.map(|(number, read)| Ok((number, read?))));
+            self.send_versions(client, output, rest.map(|(number, read)| Ok((number, read?))))?;
+            let outcome = "its lines are stored; importing them again changes nothing";
+            return self
+                .check_gap(records.remarks.gap())
+                .map_err(|why| CliFailure::Stopped(Box::new(why), outcome.into()));
         }
         let (mut check, mut has_versions, started) = (ImportCheck::default(), false, now());
         for (_, read) in rest {
@@ -115,6 +159,8 @@ impl ImportArguments {
         let remarks = std::mem::take(&mut records.remarks);
         drop(records);
         self.report(&check, remarks.lines())?;
+        self.check_gap(remarks.gap())
+            .map_err(|why| CliFailure::Stopped(Box::new(why), "nothing was stored".into()))?;
         if self.dry_run {
             return show_plan(
                 output,
@@ -131,7 +177,8 @@ impl ImportArguments {
             return self.send_versions(client, output, valid);
         }
         let ahead = if check.has_deadlines { clock_lead(client) } else { 0 };
-        let mut counts = send::values(client, valid, || now().saturating_add_signed(ahead))?;
+        let mut counts =
+            send::values(client, valid, || now().saturating_add_signed(ahead), ImportResume::Skip)?;
         counts.invalid = check.counts.invalid;
         show(output, &serde_json::to_vec(&counts).expect("our structs serialize"), status_table)
     }
@@ -171,7 +218,17 @@ impl ImportArguments {
         let (summary, error) = send::versions(client, records)?;
         show(output, &summary, status_table)?;
         let outcome = "the lines before it are stored; importing them again changes nothing";
-        error.map_or(Ok(()), |error| Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome.into())))
+        if let Some(error) = error {
+            return Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome.into()));
+        }
+        let summary: serde_json::Value = serde_json::from_slice(&summary).map_err(not_understood)?;
+        match summary["malformed"].as_u64() {
+            Some(count @ 1..) if !self.skip_invalid => Err(CliFailure::Incomplete(format!(
+                "{}: the node has left out {count} versions with invalid metadata; --skip-invalid allows that",
+                self.name()
+            ))),
+            _ => Ok(()),
+        }
     }
 
     fn refused(&self, error: ImportError) -> CliFailure {

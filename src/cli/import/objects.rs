@@ -16,6 +16,8 @@ pub(super) struct JsonObjects<R> {
     count: usize,
     /// The line in which the last object or array started.
     last_line: usize,
+    /// Whether any objects stand in an array.
+    pub has_array: bool,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -26,7 +28,7 @@ enum JsonArray {
 
 impl<R: BufRead> JsonObjects<R> {
     pub(super) fn new(text: R) -> JsonObjects<R> {
-        JsonObjects { text, line: 1, array: None, count: 0, last_line: 0 }
+        JsonObjects { text, line: 1, array: None, count: 0, last_line: 0, has_array: false }
     }
 
     /// The text of the next object; `None` at the end.
@@ -46,15 +48,13 @@ impl<R: BufRead> JsonObjects<R> {
                 }
                 (Some(b'['), None) => {
                     self.text.consume(1);
+                    self.has_array = true;
                     self.array = Some((JsonArray::Outermost, place));
                 }
                 (Some(b']'), Some((kind, _))) => {
                     self.text.consume(1);
-                    if kind == JsonArray::Kvs && compact(&self.object(place, 1)?).contains("\"more\":true") {
-                        remarks.add(
-                            FilePlace::line(place.line),
-                            "etcd has more keys than this dump; make it without --limit".into(),
-                        );
+                    if kind == JsonArray::Kvs {
+                        remarks.has_more |= compact(&self.object(place, 1)?).contains("\"more\":true");
                     }
                     self.array = None;
                 }

@@ -4,6 +4,7 @@ use std::io::{Chain, Cursor, Read};
 
 use encoding_rs::Encoding;
 
+use super::consul_doubt::ConsulDoubt;
 use super::fields;
 use super::objects::JsonObjects;
 use super::record::{FileRemarks, ImportAction, ImportError, ImportRecord};
@@ -25,6 +26,7 @@ pub struct ImportRecords<R> {
     format: ImportFormat,
     /// Whether the first record is a line of an export. All others must then be, too.
     is_export: Option<bool>,
+    doubt: ConsulDoubt,
     pub(super) remarks: FileRemarks,
 }
 
@@ -51,7 +53,7 @@ impl<R: Read> ImportRecords<R> {
         text.by_ref().take(HEAD_BYTES).read_to_end(&mut head)?;
         let start = String::from_utf8_lossy(&head).replace('\r', "\n");
         let is_empty = start.chars().all(text::is_blank) && (head.len() as u64) < HEAD_BYTES;
-        if is_empty && matches!(format, ImportFormat::Auto | ImportFormat::Csv) {
+        if is_empty && !matches!(format, ImportFormat::Export | ImportFormat::Json) {
             return Err(ImportError::File(EMPTY.into()));
         }
         let mut remarks = FileRemarks::default();
@@ -60,7 +62,13 @@ impl<R: Read> ImportRecords<R> {
             true => ImportSyntax::Csv(CsvRecords::new(text, &head, &mut remarks)?),
             false => ImportSyntax::Json(JsonObjects::new(text)),
         };
-        Ok(ImportRecords { syntax: Some(syntax), format, is_export: None, remarks })
+        Ok(ImportRecords {
+            syntax: Some(syntax),
+            format,
+            is_export: None,
+            doubt: ConsulDoubt::default(),
+            remarks,
+        })
     }
 
     fn read(&mut self) -> Result<Option<ImportRecord>, ImportError> {
@@ -70,7 +78,9 @@ impl<R: Read> ImportRecords<R> {
             Some(ImportSyntax::Json(objects)) => objects,
         };
         while let Some((place, object)) = objects.next(&mut self.remarks)? {
-            let Some(record) = fields::record(place, &object, self.format, &mut self.remarks)? else {
+            let Some(record) =
+                fields::record(place, &object, self.format, &mut self.remarks, &mut self.doubt)?
+            else {
                 continue;
             };
             let is_export = matches!(record.action, ImportAction::Versions(_));
@@ -80,7 +90,7 @@ impl<R: Read> ImportRecords<R> {
             }
             return Ok(Some(record));
         }
-        Ok(None)
+        self.doubt.check(objects.has_array).map(|()| None)
     }
 }
 

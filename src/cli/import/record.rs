@@ -7,7 +7,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD_PAD_INDIFFERENT;
 
-use crate::api::TTL_MAX;
+use crate::api::{ExportEnds, TTL_MAX};
 use crate::cli::items::is_json;
 use crate::cli::value::too_large;
 use crate::model::collection::CollectionKind;
@@ -97,7 +97,12 @@ pub enum ImportError {
 /// Remarks for the user about a valid file, such as a column that is left out. Each remark has its first place and
 /// its count.
 #[derive(Debug, Default)]
-pub(super) struct FileRemarks(BTreeMap<String, (FilePlace, u64)>);
+pub(super) struct FileRemarks {
+    notes: BTreeMap<String, (FilePlace, u64)>,
+    /// Whether a dump of etcd says that there are more keys.
+    pub has_more: bool,
+    pub export_ends: ExportEnds,
+}
 
 impl FilePlace {
     pub(super) fn line(line: usize) -> FilePlace {
@@ -193,14 +198,24 @@ impl ImportExpiry {
 
 impl FileRemarks {
     pub(super) fn add(&mut self, place: FilePlace, remark: String) {
-        if self.0.len() < REMARKS_MAX || self.0.contains_key(&remark) {
-            self.0.entry(remark).or_insert((place, 0)).1 += 1;
+        if self.notes.len() < REMARKS_MAX || self.notes.contains_key(&remark) {
+            self.notes.entry(remark).or_insert((place, 0)).1 += 1;
         }
+    }
+
+    /// The reason why a file that was read to its end is only a part of its source.
+    pub(super) fn gap(&self) -> Option<&'static str> {
+        if self.has_more {
+            return Some("etcd has more keys than this dump; make it without --limit");
+        }
+        self.export_ends
+            .is_cut()
+            .then_some("the export is cut off, because its last line is missing; export again")
     }
 
     /// The remarks in the order of the file.
     pub(super) fn lines(&self) -> Vec<String> {
-        let mut remarks: Vec<_> = self.0.iter().collect();
+        let mut remarks: Vec<_> = self.notes.iter().collect();
         remarks.sort_by_key(|(_, (place, _))| place.line);
         let line = |(remark, (place, count)): (&String, &(FilePlace, u64))| match count {
             1 => format!("{place}: {remark}"),

@@ -15,11 +15,20 @@ use crate::client::HttpClient;
 /// A valid record, with the number of records before it in the file.
 pub(super) type NumberedRecord = Result<(usize, ImportRecord), ImportError>;
 
+/// The way to go on after a failure.
+#[derive(Clone, Copy)]
+pub(super) enum ImportResume {
+    Skip,
+    /// The keys of a server may come in another order next time.
+    Repeat,
+}
+
 /// Writes plain records in batches. `now` gives the node's time, in milliseconds since 1970.
 pub(super) fn values(
     client: &HttpClient,
     records: impl Iterator<Item = NumberedRecord>,
     now: impl Fn() -> u64,
+    resume: ImportResume,
 ) -> Result<ImportCounts, CliFailure> {
     let (mut batch, mut counts) = (BatchWriter::new(client), ImportCounts::default());
     // The records of the batch that is not confirmed yet.
@@ -39,12 +48,12 @@ pub(super) fn values(
         };
         *(if is_delete { &mut counts.deleted } else { &mut counts.keys }) += keys;
         waiting.push((number, place));
-        batch.push(&operation).map_err(|failure| stopped(failure, &batch, &waiting))?;
+        batch.push(&operation).map_err(|failure| stopped(failure, &batch, &waiting, resume))?;
         if batch.is_empty() {
             waiting.clear();
         }
     }
-    batch.send().map_err(|failure| stopped(failure, &batch, &waiting))?;
+    batch.send().map_err(|failure| stopped(failure, &batch, &waiting, resume))?;
     Ok(counts)
 }
 
@@ -74,15 +83,22 @@ fn operation(ImportRecord { key, action, .. }: ImportRecord, now: u64) -> Option
     (ttl != Some(0)).then(|| Operation { ttl: ttl.map(|millis| format!("{millis}ms")), ..operation })
 }
 
-fn stopped(failure: CliFailure, batch: &BatchWriter<'_>, waiting: &[(usize, FilePlace)]) -> CliFailure {
+fn stopped(
+    failure: CliFailure,
+    batch: &BatchWriter<'_>,
+    waiting: &[(usize, FilePlace)],
+    resume: ImportResume,
+) -> CliFailure {
     let (number, place) = waiting[batch.first_failed.unwrap_or(0)];
     let is_unknown = matches!(&failure, CliFailure::Client(error) if error.is_outcome_unknown());
     let perhaps =
         if is_unknown { format!(", and perhaps up to {} more", waiting.len()) } else { String::new() };
-    let outcome = format!(
-        "the import stopped at {place}; {} keys were stored{perhaps}. Continue there with --skip {number}",
-        batch.done
-    );
+    let remedy = match resume {
+        ImportResume::Skip => format!("Continue there with --skip {number}"),
+        ImportResume::Repeat => "Repeat the import".to_owned(),
+    };
+    let outcome =
+        format!("the import stopped at {place}; {} keys were stored{perhaps}. {remedy}", batch.done);
     CliFailure::Stopped(Box::new(failure), outcome)
 }
 

@@ -24,6 +24,12 @@ fn remarks(text: &str) -> Vec<String> {
     records.remarks.lines()
 }
 
+fn gap(text: &str) -> Option<&'static str> {
+    let mut records = records(text.as_bytes()).unwrap();
+    assert!(records.by_ref().all(|read| read.is_ok()));
+    records.remarks.gap()
+}
+
 fn put(value: &[u8], content_type: &str, expiry: Option<ImportExpiry>) -> ImportAction {
     ImportAction::Put { value: value.to_vec(), content_type: content_type.to_owned(), expiry }
 }
@@ -84,6 +90,9 @@ fn an_unclear_file_is_refused_with_its_line_and_cause() {
         ("{\"key\":\"a\",\"siblings\":2}", "line 1: the key has concurrent values"),
         ("{\"key\":\"a\",\"flags\":0,\"value\":\"a b\"}", "line 1: `value` is not valid base64, as Consul"),
         ("{\"key\":\"a\",\"value\":1}\n{\"key\":\"a\",\"versions\":[]}", "line 2: the file mixes"),
+        (r#"{"op":"add","key":"a","value":1}"#, "line 1: an import cannot run the operation `add`"),
+        (r#"{"key":"a","value":1,"base64":"Mg=="}"#, "line 1: use only one of"),
+        (r#"{"key":"a","flags":0,"value":"","namespace":"x"}"#, "line 1: the key is in the namespace `x`"),
     ];
     for (file, start) in cases {
         let error = read(file).unwrap_err();
@@ -160,7 +169,8 @@ fn dumps_of_consul_and_etcd_are_decoded() {
     let flagged = records(consul.as_bytes()).unwrap().nth(3).unwrap().unwrap();
     assert_eq!(flagged.action, put(b"on", "application/octet-stream;flags=42", None));
     assert!(remarks(etcd)[0].starts_with("line 1, entry 5: the key has a lease"));
-    assert!(remarks(&etcd.replace("],", "],\"more\":true,")).concat().contains("without --limit"));
+    assert!(gap(&etcd.replace("],", "],\"more\":true,")).unwrap().contains("without --limit"));
+    assert_eq!(gap(etcd), None);
     assert_eq!(read(r#"{"header":{"revision":1}}"#), Ok(Vec::new()));
     assert_eq!(read("[]\n"), Ok(Vec::new()));
 }
@@ -207,4 +217,35 @@ fn a_key_of_etcd_may_be_any_bytes_and_its_snapshot_is_named() {
     let snapshot = [&[0; 8][..], &4_u64.to_le_bytes(), &0xED0C_DAED_u64.to_le_bytes()].concat();
     assert!(read(snapshot).unwrap_err().contains("etcdctl"));
     assert!(read("*2\r\n$6\r\nSELECT\r\n$1\r\n0\r\n").unwrap_err().contains("append-only"));
+}
+
+#[test]
+fn values_that_may_be_those_of_consul_need_a_format() {
+    let doubtful = [
+        r#"[{"key":"a","value":"cmVk"},{"key":"dir/","value":null}]"#,
+        r#"[{"key":"a","value":"/w==","flags":0,"comment":"x"}]"#,
+        r#"[{"key":"a","value":"cmVk","flags":0},{"key":"b","value":"/wAB"}]"#,
+    ];
+    for file in doubtful {
+        assert!(read(file).unwrap_err().contains("--format consul"), "{file}");
+        for format in [ImportFormat::Consul, ImportFormat::Json] {
+            assert!(ImportRecords::new(file.as_bytes(), format, None).unwrap().all(|read| read.is_ok()));
+        }
+    }
+    let plain = [
+        r#"[{"key":"a","value":"blue"},{"key":"b","value":""}]"#,
+        r#"[{"key":"a","value":"cmVk"},{"key":"b","value":3}]"#,
+        r#"[{"key":"a","value":"cmVk","content_type":"text/plain"}]"#,
+        r#"{"key":"a","value":"cmVk"}"#,
+    ];
+    for file in plain {
+        assert!(read(file).is_ok(), "{file}");
+    }
+}
+
+#[test]
+fn an_empty_file_is_no_dump_of_consul_or_etcd() {
+    for format in [ImportFormat::Consul, ImportFormat::Etcd] {
+        assert!(ImportRecords::new(&b"\n"[..], format, None).is_err());
+    }
 }

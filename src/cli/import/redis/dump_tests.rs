@@ -10,7 +10,7 @@ fn keys(entries: &[u8], trailer: &[u8]) -> Result<Vec<String>, String> {
         RedisItem::Text { database, name, value, deadline } => {
             format!("{database} {}={} {deadline:?}", name.escape_ascii(), value.escape_ascii())
         }
-        RedisItem::LeftOut(reason) => reason,
+        RedisItem::LeftOut(reason) | RedisItem::Gap(reason) => reason,
         RedisItem::Collection { kind, deadline, .. } => format!("{} {deadline:?}", kind.name()),
         RedisItem::Element(element) => format!("{element:?}").replace("b\"", "").replace('"', ""),
         RedisItem::PartLeftOut(reason) => reason.into(),

@@ -24,6 +24,8 @@ pub(super) enum RedisItem {
     },
     /// A key of another type, with the name of this type or another reason.
     LeftOut(String),
+    /// The reason why the source has keys that cannot even be counted.
+    Gap(String),
     /// Begins a collection. Items of the three following kinds belong to it.
     Collection {
         database: u32,

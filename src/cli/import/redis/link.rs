@@ -17,8 +17,6 @@ use rustls::{ClientConfig, ClientConnection, RootCertStore, StreamOwned};
 use super::url::RedisUrl;
 use crate::cli::import::record::ImportError;
 
-/// Maximum time to connect, and to wait for the next bytes.
-const TIMEOUT: Duration = Duration::from_secs(30);
 const PEM_BYTES_MAX: u64 = 4 << 20;
 const TLS_HINT: &str = "name the server's authority with ?ssl_ca_certs=FILE, and a client's certificate with \
     &ssl_certfile=FILE&ssl_keyfile=FILE";
@@ -34,8 +32,12 @@ pub(super) struct RedisLink {
 
 impl RedisLink {
     /// Connects, and authenticates with the password in the URL or in `REDISCLI_AUTH`. `trusted` adds to the authorities of
-    /// the system.
-    pub fn open(url: &RedisUrl, trusted: &[CertificateDer<'static>]) -> Result<RedisLink, ImportError> {
+    /// the system. `timeout` is the maximum time to connect, and to wait for the next bytes.
+    pub fn open(
+        url: &RedisUrl,
+        trusted: &[CertificateDer<'static>],
+        timeout: Duration,
+    ) -> Result<RedisLink, ImportError> {
         let tls = url
             .has_tls
             .then(|| tls(url, trusted))
@@ -43,23 +45,29 @@ impl RedisLink {
             .map_err(|error| failure(&error.to_string()))?;
         let mut socket = Err(io::Error::other("the host has no address"));
         for address in (url.host.as_str(), url.port).to_socket_addrs()? {
-            socket = socket.or_else(|_| TcpStream::connect_timeout(&address, TIMEOUT));
+            socket = socket.or_else(|_| TcpStream::connect_timeout(&address, timeout));
         }
         let socket = socket?;
-        socket.set_read_timeout(Some(TIMEOUT))?;
-        socket.set_write_timeout(Some(TIMEOUT))?;
+        socket.set_read_timeout(Some(timeout))?;
+        socket.set_write_timeout(Some(timeout))?;
         let stream: Box<dyn RedisStream> = match tls {
             Some(tls) => Box::new(StreamOwned::new(tls, socket)),
             None => Box::new(socket),
         };
         let mut link = RedisLink { stream, parser: Parser::default() };
         // Any answer shows that both sides speak the same protocol.
-        link.try_ask(&[vec![b"PING"]]).map_err(|error| {
+        let greeting = link.try_ask(&[vec![b"PING"]]).map_err(|error| {
             failure(&format!(
                 "{error}; {}",
                 if url.has_tls { TLS_HINT } else { "a server with TLS needs rediss://" }
             ))
         })?;
+        // Such a server takes no password from this host, so it gets none.
+        if let [Frame::Error(text)] = &greeting[..]
+            && text.starts_with(b"DENIED")
+        {
+            return Err(refusal(text));
+        }
         let variable = std::env::var("REDISCLI_AUTH").unwrap_or_default().into_bytes();
         let password = if url.password.is_empty() { &variable } else { &url.password };
         if !password.is_empty() {

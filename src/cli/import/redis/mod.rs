@@ -17,9 +17,9 @@ use serde::Serialize;
 
 use super::check::{ImportCheck, ImportCounts};
 use super::record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
-use super::send;
+use super::send::{self, ImportResume};
 use crate::api::TTL_MAX;
-use crate::api::collection_json::RequestedChange;
+use crate::api::collection_json::{RequestedChange, parse_kind};
 use crate::cli::failure::CliFailure;
 use crate::cli::input::InputFile;
 use crate::client::HttpClient;
@@ -49,6 +49,8 @@ pub(super) struct RedisRecords<'a> {
     open: Option<(Key, Option<u64>, CollectionChange)>,
     /// The number of keys that cannot be imported, by their type or by the limit that they exceed.
     left_out: BTreeMap<String, u64>,
+    /// The reasons why the source has further keys.
+    pub gaps: Vec<String>,
     pub error: Option<ImportError>,
 }
 
@@ -64,7 +66,9 @@ impl<'a> RedisOrigin<'a> {
     /// Reads the keys from the start. `now` is in milliseconds since 1970.
     pub fn records(&self, now: fn() -> u64, strings_only: bool) -> Result<RedisRecords<'a>, ImportError> {
         let items = match *self {
-            RedisOrigin::Server(url, client) => server::items(url, &client.authorities(), now)?,
+            RedisOrigin::Server(url, client) => {
+                server::items(url, &client.authorities(), client.timeout, now)?
+            }
             RedisOrigin::Dump(source) => dump::items(source)?,
         };
         Ok(RedisRecords {
@@ -74,6 +78,7 @@ impl<'a> RedisOrigin<'a> {
             strings_only,
             open: None,
             left_out: BTreeMap::new(),
+            gaps: Vec::new(),
             error: None,
         })
     }
@@ -93,8 +98,15 @@ impl RedisRecords<'_> {
         client: &HttpClient,
         skip: usize,
         now: impl Fn() -> u64,
+        resume: ImportResume,
     ) -> Result<ImportCounts, CliFailure> {
-        send::values(client, self.numbered(skip).map(Ok), now)
+        send::values(client, self.numbered(skip).map(Ok), now, resume)
+    }
+
+    /// The number of keys and parts that were left out, other than the collections that `--strings-only` excludes.
+    pub fn misfits(&self) -> u64 {
+        let is_excluded = |reason: &str| self.strings_only && parse_kind(reason).is_ok();
+        self.left_out.iter().filter(|(reason, _)| !is_excluded(reason)).map(|(_, count)| count).sum()
     }
 
     /// The counts as JSON.
@@ -117,6 +129,10 @@ impl RedisRecords<'_> {
     fn action(&mut self, item: RedisItem) -> Result<Option<(Key, ImportAction)>, String> {
         let part = match (item, &mut self.open) {
             (RedisItem::LeftOut(reason), _) => return Err(reason),
+            (RedisItem::Gap(reason), _) => {
+                self.gaps.push(reason);
+                None
+            }
             (RedisItem::Text { database, name, value, deadline }, _) => {
                 let key = self.key(database, &name, deadline)?;
                 if value.len() > Version::VALUE_BYTES_MAX {

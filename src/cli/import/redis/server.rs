@@ -1,6 +1,7 @@
 //! Reads the keys of a running Redis with `SCAN`. Unlike replication, hosted services allow this, also to users who may only read.
 
 use std::collections::VecDeque;
+use std::time::Duration;
 
 use bytes::Bytes;
 use resp_rs::resp2::Frame;
@@ -25,16 +26,14 @@ const DATABASES_MAX: u32 = 1024;
 pub(super) fn items(
     url: &str,
     trusted: &[CertificateDer<'static>],
+    timeout: Duration,
     now: fn() -> u64,
 ) -> Result<RedisItems<'static>, ImportError> {
     let url = RedisUrl::parse(url).map_err(failure)?;
     url.ignored.iter().for_each(|name| warn(&format!("note: the parameter {name} has no effect here")));
-    let mut link = RedisLink::open(&url, trusted)?;
+    let mut link = RedisLink::open(&url, trusted, timeout)?;
     let info = link.ask(&[b"INFO"])?.into_bulk_string().unwrap_or_default();
     let info = String::from_utf8_lossy(&info);
-    if info.contains("cluster_enabled:1") {
-        warn("note: this server has only its own share of a cluster; import each master");
-    }
     let mut scan = RedisScan {
         link,
         now,
@@ -45,6 +44,11 @@ pub(super) fn items(
         strings: VecDeque::new(),
         open: Vec::new(),
     };
+    if info.contains("cluster_enabled:1") {
+        scan.found.push_back(RedisItem::Gap(
+            "this server has only its own share of a cluster; import each master".into(),
+        ));
+    }
     scan.databases = match url.database {
         Some(only) => [only].into(),
         None if !info.contains("# Keyspace") => scan.try_databases()?,
@@ -75,10 +79,10 @@ impl RedisScan {
         for database in 1..DATABASES_MAX {
             let Some(Frame::Error(text)) = self.select(database)? else { continue };
             if !text.ends_with(b"out of range") && !text.starts_with(b"NOAUTH") {
-                warn(&format!(
-                    "note: the databases from {database} on are left out: {}",
+                self.found.push_back(RedisItem::Gap(format!(
+                    "the databases from {database} on are left out ({}); name one in the URL",
                     text.escape_ascii()
-                ));
+                )));
             }
             break;
         }

@@ -26,7 +26,7 @@ async fn each_round_trip_brings_about_one_page_of_bytes() {
     let runtime = tokio::runtime::Handle::current();
     let import = move || {
         let (mut values, mut sent) = (0, 0);
-        for item in items(&url, &[], || 0).unwrap() {
+        for item in items(&url, &[], Duration::from_secs(30), || 0).unwrap() {
             values += usize::from(matches!(item.unwrap(), RedisItem::Text { .. } | RedisItem::Element(_)));
             let info = runtime.block_on(ask_session(&mut session, "INFO stats"));
             let total = info.split(' ').find_map(|line| line.strip_prefix("total_net_output_bytes:"));
