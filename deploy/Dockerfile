@@ -16,7 +16,7 @@ COPY --from=build --chown=10001:10001 /image/empty /tmp
 USER 10001:10001
 VOLUME /data
 EXPOSE 8080
-# A published port leads to this address. Clients from outside the container need tokens (REKNIT_TOKENS_FILE), or:
+# A published port leads to this address. Clients from outside the container need tokens and TLS (REKNIT_TOKENS_FILE, REKNIT_TLS_*), or:
 # docker run -p 127.0.0.1:8080:8080 -e REKNIT_INSECURE_CLIENTS=true reknit
 ENV PATH=/usr/local/bin REKNIT_DATA_DIR=/data REKNIT_BIND_ADDRESS=0.0.0.0
 ENTRYPOINT ["reknit"]

@@ -1,14 +1,13 @@
 # Three nodes with a disk each: kubectl apply -f deploy/kubernetes.yaml
-# Clients in the cluster use http://reknit:8080. First replace both secrets: `openssl rand -hex 32` makes a cluster secret,
-# and `reknit token NAME --scopes admin` the line of a token. A node refuses to start with the placeholders.
-# Redis clients use reknit:6379 as their Sentinel, with the master `mymaster` and a token as both passwords.
-apiVersion: v1
-kind: Secret
-metadata: { name: reknit }
-stringData:
-  cluster-secret: REPLACE-THIS-WITH-A-LONG-RANDOM-TEXT
-  tokens: |
-    # name scopes hash [prefix], from `reknit token NAME`
+# Clients in the cluster use https://reknit:8080, with certs/ca.pem and a token. Redis clients use reknit:6379 with TLS as
+# their Sentinel, with the master `mymaster` and a token as both passwords.
+# The pods wait for a Secret with the certificates and tokens. Create it first, here for the namespace `default`:
+#
+#   for pod in reknit-0 reknit-1 reknit-2; do
+#     reknit cert dev $pod --host reknit --host $pod.reknit-nodes --host $pod.reknit-nodes.default.svc
+#   done
+#   reknit token operator --scopes admin >>tokens 2>operator.token
+#   kubectl create secret generic reknit-tls --from-file=tokens --from-file=certs/ca.pem $(printf -- '--from-file=%s ' certs/reknit-*)
 ---
 # The address of each node for the others: reknit-0.reknit-nodes, and so on.
 apiVersion: v1
@@ -63,17 +62,19 @@ spec:
             - { name: REKNIT_REDIS_PORT, value: "6379" }
             - { name: REKNIT_REDIS_ADVERTISE_ADDRESS, value: "$(REKNIT_NODE_ID).reknit-nodes.$(NAMESPACE).svc:6379" }
             - { name: REKNIT_SEED_NODES, value: "reknit-0.reknit-nodes:8080,reknit-1.reknit-nodes:8080,reknit-2.reknit-nodes:8080" }
-            - { name: REKNIT_CLUSTER_SECRET, valueFrom: { secretKeyRef: { name: reknit, key: cluster-secret } } }
+            - { name: REKNIT_TLS_AUTHORITY, value: /etc/reknit/ca.pem }
+            - { name: REKNIT_TLS_CERTIFICATE, value: "/etc/reknit/$(REKNIT_NODE_ID).pem" }
+            - { name: REKNIT_TLS_KEY, value: "/etc/reknit/$(REKNIT_NODE_ID)-key.pem" }
             - { name: REKNIT_TOKENS_FILE, value: /etc/reknit/tokens }
             - { name: REKNIT_LOG_FORMAT, value: json }
-          livenessProbe: { httpGet: { path: /livez, port: http }, periodSeconds: 10, failureThreshold: 6 }
-          readinessProbe: { httpGet: { path: /readyz, port: http }, periodSeconds: 5 }
+          livenessProbe: { httpGet: { path: /livez, port: http, scheme: HTTPS }, periodSeconds: 10, failureThreshold: 6 }
+          readinessProbe: { httpGet: { path: /readyz, port: http, scheme: HTTPS }, periodSeconds: 5 }
           resources: { requests: { cpu: 100m, memory: 256Mi } }
           volumeMounts:
             - { name: data, mountPath: /data }
             - { name: secrets, mountPath: /etc/reknit, readOnly: true }
       volumes:
-        - { name: secrets, secret: { secretName: reknit, items: [{ key: tokens, path: tokens }] } }
+        - { name: secrets, secret: { secretName: reknit-tls } }
   volumeClaimTemplates:
     - metadata: { name: data }
       spec: { accessModes: [ReadWriteOnce], resources: { requests: { storage: 10Gi } } }
