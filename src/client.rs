@@ -8,6 +8,7 @@ mod increment;
 mod token_route;
 
 use std::io::{self, Read};
+use std::net::SocketAddr;
 use std::time::Duration;
 
 use reknit_actor::parts::transport::tls::crypto_provider;
@@ -17,7 +18,6 @@ use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_p
 use ureq::{Agent, Body, SendBody};
 
 use crate::model::{Amount, Key};
-use token_route::EndpointTrust;
 
 /// Size of the buffers for requests and responses.
 const BUFFER_BYTES: usize = 16 << 10;
@@ -48,6 +48,17 @@ impl std::fmt::Debug for HttpClient {
     fn fmt(&self, f: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
         f.debug_struct("HttpClient").field("endpoints", &self.endpoints).finish_non_exhaustive()
     }
+}
+
+/// The reason to trust the endpoints of a client.
+#[derive(Clone)]
+enum EndpointTrust {
+    /// The caller has named them.
+    Named,
+    /// The endpoint is the name in a member's certificate, and leads to this `host:port`.
+    Certificate(String),
+    /// The endpoint proves itself before each request, since its address can change hands at any time.
+    Proof { verifier: Box<HttpClient>, member: String, address: SocketAddr },
 }
 
 /// Why a request failed.

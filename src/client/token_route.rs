@@ -4,7 +4,7 @@
 //! only after a proof of membership, because another program may listen there: a member may have stopped, or have a private
 //! address.
 
-use std::net::{IpAddr, SocketAddr, ToSocketAddrs};
+use std::net::{IpAddr, ToSocketAddrs};
 
 use ureq::Agent;
 use ureq::config::Config;
@@ -12,20 +12,9 @@ use ureq::http::Uri;
 use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
 
-use super::{ClientError, HttpClient, ProblemResponse};
+use super::{ClientError, EndpointTrust, HttpClient, ProblemResponse};
 use crate::api::{Code, PROOF_PATH, random_text};
 use crate::driver::tokio_world::tls::NODE_DOMAIN;
-
-/// The reason to trust the endpoints of a client.
-#[derive(Clone)]
-pub(super) enum EndpointTrust {
-    /// The caller has named them.
-    Named,
-    /// The endpoint is the name in a member's certificate, and leads to this `host:port`.
-    Certificate(String),
-    /// The endpoint proves itself before each request, since its address can change hands at any time.
-    Proof { verifier: Box<HttpClient>, member: String, address: SocketAddr },
-}
 
 impl HttpClient {
     /// Lets the token go to `http://` endpoints on other hosts, for a network that encrypts by itself. Otherwise, requests
