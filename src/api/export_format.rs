@@ -40,6 +40,7 @@ impl ImportFormats {
         named: Option<u16>,
     ) -> Result<(Version, ClusterLevel), String> {
         let needed = match &version.causality {
+            Causality::Succeeds(_) => Some(Feature::Successions.level()),
             Causality::Majority(_) => Some(Feature::MajorityEdits.level()),
             Causality::Together(_) => Some(Feature::JoinedSides.level()),
             Causality::Side(note) if note.is_abstention() => Some(Feature::Abstention.level()),

@@ -39,9 +39,40 @@ pub enum Causality {
     /// Policy `history`, from cluster level 10 on: the version is no transaction, but the word of a member that two branches
     /// come from one side.
     Together(Box<SideNote>),
+    /// Policy `siblings`, from cluster level 11 on: like [`Causality::Replaces`], and also replaces plain versions.
+    Succeeds(Box<Succession>),
+}
+
+/// The versions that a sibling replaces.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct Succession {
+    /// Their dots.
+    pub dots: DotSet,
+    /// It also replaces each [plain](Causality::is_plain) version up to this timestamp. A plain version does not name those that it
+    /// has replaced, so no later write could name them either.
+    pub plain_until: Stamp,
 }
 
 impl Causality {
+    /// Whether the version was written under `lww` or `counter`, where its timestamp decides.
+    pub fn is_plain(&self) -> bool {
+        matches!(self, Causality::None | Causality::After(_) | Causality::Cell(_))
+    }
+
+    /// The dots that the version replaces, if it was written under `siblings`.
+    pub fn replaced_dots(&self) -> Option<&DotSet> {
+        match self {
+            Causality::Replaces(dots) => Some(dots),
+            Causality::Succeeds(succession) => Some(&succession.dots),
+            _ => None,
+        }
+    }
+
+    /// The timestamp up to which a sibling replaces plain versions, if it does.
+    pub fn plain_until(&self) -> Option<Stamp> {
+        if let Causality::Succeeds(succession) = self { Some(succession.plain_until) } else { None }
+    }
+
     /// The content, if this is the metadata of a transaction.
     pub fn edit(&self) -> Option<&Edit> {
         match self {
@@ -80,6 +111,7 @@ impl Causality {
         match self {
             Causality::None => 0,
             Causality::Replaces(dots) => dots.run_count() * 24,
+            Causality::Succeeds(succession) => succession.dots.run_count() * 24 + size_of::<Stamp>(),
             Causality::Transaction(edit) => edit.size(),
             Causality::Majority(marked) => marked.edit.size() + size_of::<Stamp>(),
             Causality::Counter(counter) => 64 + counter.parts.len() * 34,

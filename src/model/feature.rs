@@ -69,6 +69,10 @@ pub(crate) enum Feature {
     Shelves,
     /// Members read each other's clocks, and tell the damage of their rows.
     Checkups,
+    /// A sibling names the time up to which it replaces the values from before its policy.
+    Successions,
+    /// A vote names its value, so that equal values of several authors share their votes.
+    ValueVotes,
     /// Each sector of the write-ahead log has a checksum and the number of its turn.
     CheckedSectors,
 }
@@ -90,7 +94,7 @@ impl Feature {
             }
             Abstention | MajorityEdits | JoinedSides | FreedHistories | Shelves | EvictedElements
             | ToldClocks | Checkups => ClusterLevel::TENTH,
-            CheckedSectors => ClusterLevel::ELEVENTH,
+            Successions | ValueVotes | CheckedSectors => ClusterLevel::ELEVENTH,
         }
     }
 }

@@ -49,7 +49,8 @@ impl<S: Storage> Node<S> {
             Message::VoteRequest(request) => {
                 votes.on_vote_request(&cx.store, cx.replica.seen(), from, &request, &mut cx.out)?;
             }
-            Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, &mut cx.out),
+            Message::VoteReply(reply) => votes.on_vote_reply(from, &reply, None, &mut cx.out),
+            Message::ValueVote(reply, value) => votes.on_vote_reply(from, &reply, Some(value), &mut cx.out),
             _ => unreachable!("the table of kinds gives other messages to other parts"),
         }
         Ok(())

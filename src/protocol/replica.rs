@@ -35,7 +35,7 @@ pub use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::decisions::Decisions;
 use crate::protocol::conflict::history::{self, shelving, sides};
 use crate::protocol::conflict::key_state::{KeyState, Known};
-use crate::protocol::conflict::siblings::Saw;
+use crate::protocol::conflict::siblings::{self, Saw};
 use crate::protocol::conflict::validation::is_well_formed;
 use crate::protocol::conflict::vote::{self, Collision, VoteResult};
 use crate::protocol::conflict::{cell, merge, order};
@@ -348,6 +348,9 @@ impl Replica {
                     self.clock.time_before_leap(now).map_or(state.millis, |time| time.0.min(state.millis));
             }
             let mut version = merge::link(policy, state, saw, kind, version);
+            if level.has(Feature::Successions) {
+                version = siblings::with_succession(replaced, saw, version);
+            }
             if policy.is_history() && level.has(Feature::CollectedHistories) {
                 let was_collected = rows::evidence::may_name(store, KeyHash::of(&key))?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);

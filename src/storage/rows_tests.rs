@@ -402,7 +402,7 @@ fn an_intact_record_of_an_unknown_kind_is_an_error_and_not_corrupt() {
     assert!(matches!(read(seal(FORMAT_ONE_VERSION, &key, header(FLAG_CAUSALITY, 1))), Ok(Record::Row(_))));
 
     for (format, flags, causality) in
-        [(9, 0, 0), (FORMAT_ONE_VERSION, 0x10, 0), (FORMAT_ONE_VERSION, FLAG_CAUSALITY, 9)]
+        [(9, 0, 0), (FORMAT_ONE_VERSION, 0x10, 0), (FORMAT_ONE_VERSION, FLAG_CAUSALITY, 10)]
     {
         let mut record = seal(format, &key, header(flags, causality));
         assert!(matches!(read(record.clone()), Err(StorageError::Format(_))), "{format} {flags} {causality}");

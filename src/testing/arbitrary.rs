@@ -85,6 +85,8 @@ pub fn causality() -> impl Strategy<Value = Causality> {
     prop_oneof![
         8 => Just(Causality::None),
         1 => dot_set().prop_map(Causality::Replaces),
+        1 => (dot_set(), stamp())
+            .prop_map(|(dots, plain_until)| Causality::Succeeds(Box::new(crate::model::Succession { dots, plain_until }))),
         1 => edit().prop_map(|edit| Causality::Transaction(Box::new(edit))),
         1 => (0_u64..3, dot(), dot())
             .prop_map(|(member, had, lacked)| Causality::Side(Box::new(crate::model::SideNote { member, had, lacked }))),
@@ -263,7 +265,13 @@ fn vote_message() -> impl Strategy<Value = Message> {
             key,
             pair
         })),
-        (0_u64..3, option::of(dot())).prop_map(|(poll, first)| Message::VoteReply(VoteReply { poll, first })),
+        (0_u64..3, option::of(dot()), option::of(any::<[u8; 16]>())).prop_map(|(poll, first, value)| {
+            let reply = VoteReply { poll, first };
+            match value {
+                Some(value) => Message::ValueVote(reply, crate::protocol::wire::message::ValueDigest(value)),
+                None => Message::VoteReply(reply),
+            }
+        }),
         (entry(), any::<[u8; 32]>())
             .prop_map(|(entry, hash)| Message::Renewal(Box::new(Renewal { entry, hash }))),
         (0_u64..3, option::of(dot())).prop_map(|(nonce, dot)| {

@@ -480,7 +480,7 @@ impl Play {
             Message::VoteRequest(VoteRequest { key, pair: [a, b], .. }) => {
                 format!("ask {key} {} {}", self.origins.show_dot(a), self.origins.show_dot(b))
             }
-            Message::VoteReply(VoteReply { first, .. }) => {
+            Message::VoteReply(VoteReply { first, .. }) | Message::ValueVote(VoteReply { first, .. }, _) => {
                 format!("answer {}", first.map(|dot| self.origins.show_dot(dot)).unwrap_or_default())
             }
             Message::Refuse(Refuse { reason }) => format!("refuse {reason}"),

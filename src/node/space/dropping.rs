@@ -10,7 +10,7 @@ use std::time::Duration;
 use crate::collections::{Element, Lives};
 use crate::model::{Ack, Feature, Instant, Key, Stamp, Version, WallTime};
 use crate::node::Node;
-use crate::protocol::conflict::{cell, view};
+use crate::protocol::conflict::{cell, siblings, view};
 use crate::storage::rows::outlook::{NEVER, RowLife};
 use crate::storage::{DiskRoom, Storage, StorageError, rows};
 
@@ -158,7 +158,10 @@ impl<S: Storage> Node<S> {
         reached: WallTime,
     ) -> Result<(), StorageError> {
         let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
-        let marker = cx.replica.expired_at(reached, &mut cx.rng, key, seen, joined);
+        let mut marker = cx.replica.expired_at(reached, &mut cx.rng, key, seen, joined);
+        if self.handshakes.level().has(Feature::Successions) {
+            marker.version = siblings::with_succession(seen, &siblings::Saw::Nothing, marker.version);
+        }
         self.replication.push(cx.replica.replace_row(&mut cx.store, marker, stored)?);
         Ok(())
     }

@@ -94,7 +94,7 @@ impl PolicyCase<'_> {
             | Causality::Majority(_)
             | Causality::Side(_)
             | Causality::Together(_) => Some(MisfitKind::History),
-            Causality::Replaces(_) => Some(MisfitKind::Siblings),
+            Causality::Replaces(_) | Causality::Succeeds(_) => Some(MisfitKind::Siblings),
             Causality::Counter(_) => Some(MisfitKind::OldSum),
             Causality::Cell(cell) if cell.is_counted || !self.is_alone => Some(MisfitKind::Sum),
             _ if self.is_alone => None,

@@ -23,6 +23,7 @@ pub mod key_state;
 pub mod merge;
 pub(crate) mod misfit;
 pub mod order;
+mod plain;
 pub mod siblings;
 pub mod validation;
 pub mod view;

@@ -8,14 +8,16 @@
 //! the other one replaced. Merges are commutative, associative and idempotent because of this. Clients return
 //! the set in a token, which is authenticated, so a client cannot shorten it.
 //!
+//! Versions from before the key got this policy are [`plain`], and name nothing. A write therefore replaces them by their timestamps.
+//!
 //! Siblings with equal content are stored like any others, but read as one value. Programs at several sites can then resolve the
 //! same conflict without causing the next one.
 
 use std::collections::BTreeSet;
 
-use crate::model::{Causality, Dot, DotSet, Key, Origin, Retired, Token, Version, WallTime};
+use crate::model::{Causality, Dot, DotSet, Key, Origin, Retired, Succession, Token, Version, WallTime};
 use crate::protocol::conflict::key_state::{KeyState, Known};
-use crate::protocol::conflict::order;
+use crate::protocol::conflict::{order, plain};
 
 /// Maximum number of concurrent values of one key. A write that would exceed it is refused. Merges may exceed it,
 /// because they keep all concurrent values.
@@ -53,7 +55,11 @@ pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
     }
     let mut replaced = DotSet::default();
     all.iter().for_each(|version| replaced.union(&replaces(version)));
+    let plain_until = all.iter().filter_map(|version| version.causality.plain_until()).max();
+    // A plain version that a sibling replaces has itself replaced the earlier ones.
+    plain::drop_replaced(&mut all, |_, _| false);
     all.retain(|version| !replaced.contains(version.dot));
+    all.retain(|version| !version.causality.is_plain() || Some(version.stamp) > plain_until);
     all.sort_by_key(|version| version.dot);
     all
 }
@@ -74,7 +80,7 @@ fn stands_for(value: &Version, other: &Version) -> bool {
 
 /// Whether a merge has dropped this sibling, although the merged versions do not name all that it had replaced.
 pub(crate) fn forgets(merged: &[Version], old: &Version) -> bool {
-    let Causality::Replaces(replaced) = &old.causality else { return false };
+    let Some(replaced) = old.causality.replaced_dots() else { return false };
     merged.iter().all(|new| new.dot != old.dot)
         && !merged.iter().fold(replaced.clone(), |left, new| left.minus(&replaces(new))).is_empty()
 }
@@ -193,6 +199,19 @@ pub fn link(key: KeyState<'_>, saw: &Saw, version: Version) -> Version {
     Version { causality: Causality::Replaces(replaced), ..version }
 }
 
+/// Lets a linked version also replace the plain versions that its predecessors among `held` have replaced. A token does not tell which of
+/// its versions were plain, so it replaces all that are no later than those. Under `lww`, they would have lost, too.
+pub(crate) fn with_succession(held: &[Version], saw: &Saw, version: Version) -> Version {
+    let Causality::Replaces(dots) = &version.causality else { return version };
+    let until_of =
+        |old: &Version| if old.causality.is_plain() { Some(old.stamp) } else { old.causality.plain_until() };
+    let of_token = if let Saw::Token(token) = saw { Some(token.stamp) } else { None };
+    let inherited = held.iter().filter(|old| dots.contains(old.dot)).filter_map(until_of);
+    let Some(until) = inherited.chain(of_token).max() else { return version };
+    let succession = Succession { dots: dots.clone(), plain_until: until.min(version.stamp) };
+    Version { causality: Causality::Succeeds(Box::new(succession)), ..version }
+}
+
 /// Lets a tombstone take the place of siblings that have all expired. It gets their latest timestamp, so its garbage collection leaves
 /// the same evidence as theirs.
 pub(crate) fn marker(key: KeyState<'_>, tombstone: Version) -> Version {
@@ -204,8 +223,10 @@ pub(crate) fn marker(key: KeyState<'_>, tombstone: Version) -> Version {
 /// replaces the old dot.
 pub fn rename(old: &Version, dot: Dot) -> Version {
     let mut new = Version { dot, ..old.clone() };
-    if let Causality::Replaces(dots) = &mut new.causality {
-        dots.insert(old.dot);
+    match &mut new.causality {
+        Causality::Replaces(dots) => drop(dots.insert(old.dot)),
+        Causality::Succeeds(succession) => drop(succession.dots.insert(old.dot)),
+        _ => {}
     }
     new
 }
@@ -227,17 +248,7 @@ pub fn count_after(versions: &[Version], replaced: &DotSet, millis: u64) -> usiz
 
 /// The dots that a version replaces.
 pub fn replaces(version: &Version) -> DotSet {
-    match &version.causality {
-        Causality::Replaces(dots) => dots.clone(),
-        Causality::None
-        | Causality::Transaction(_)
-        | Causality::Counter(_)
-        | Causality::Cell(_)
-        | Causality::After(_)
-        | Causality::Side(_)
-        | Causality::Majority(_)
-        | Causality::Together(_) => DotSet::default(),
-    }
+    version.causality.replaced_dots().cloned().unwrap_or_default()
 }
 
 /// Whether a node can have written a version with this dot that replaces `replaced`.

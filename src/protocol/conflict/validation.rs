@@ -16,6 +16,10 @@ pub fn is_well_formed(version: &Version) -> bool {
         && match &version.causality {
             Causality::None => true,
             Causality::Replaces(dots) => siblings::is_well_formed(version.dot, dots),
+            Causality::Succeeds(succession) => {
+                siblings::is_well_formed(version.dot, &succession.dots)
+                    && succession.plain_until <= version.stamp
+            }
             Causality::Counter(counter) => counter::is_well_formed(counter, version),
             Causality::Cell(state) => cell::is_well_formed(state, version),
             Causality::After(writes) => {

@@ -80,7 +80,7 @@ pub(crate) fn policy_to_read(own: Policy, versions: &[Version]) -> Policy {
     let has = |is_it: fn(&Causality) -> bool| versions.iter().any(|version| is_it(&version.causality));
     if has(|causality| causality.edit().is_some()) {
         Policy::History(own.strategy().unwrap_or_default())
-    } else if has(|causality| matches!(causality, Causality::Replaces(_))) {
+    } else if has(|causality| causality.replaced_dots().is_some()) {
         Policy::Siblings
     } else if has(|causality| matches!(causality, Causality::Counter(_))) {
         Policy::Counter

@@ -6,6 +6,7 @@
 //! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
 //! - From cluster level 10 on, a member that meets a rival *marks* the leader at once: it writes a result with one vote, that of the author.
 //!   A later copy of the row then brings no client's write, so its member has no ballot, and abstains.
+//! - From cluster level 11 on, equal values of several authors share their votes.
 //! - A value that a node has dropped unasked loses to a rival that this node had not met.
 //! - A member can confirm only the two values that it has. Any other value is confirmed by one of its own voters.
 //! - Two such values may tie, and both get a result. The order of versions then prefers the older author.
@@ -23,7 +24,7 @@ use crate::protocol::conflict::{cell, order};
 use crate::protocol::membership::Membership;
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::questions::OpenQuestion;
-use crate::protocol::wire::message::{Message, VoteCount, VoteReply, VoteRequest};
+use crate::protocol::wire::message::{Message, ValueDigest, VoteCount, VoteReply, VoteRequest};
 use crate::storage::rows::{self, ballots};
 use crate::storage::{Batch, Read, StorageError};
 
@@ -117,9 +118,15 @@ pub struct Votes {
 struct Poll {
     number: u64,
     ballot: Version,
-    /// [`ABSTENTION`] for a member that abstains.
-    votes: OpenQuestion<Dot>,
+    votes: OpenQuestion<Vote>,
     count_at: Instant,
+}
+
+#[derive(Clone, Copy, Debug)]
+struct Vote {
+    /// [`ABSTENTION`] for a member that abstains.
+    first: Dot,
+    value: Option<ValueDigest>,
 }
 
 enum PollOutcome {
@@ -175,6 +182,11 @@ impl Leader {
     /// The dot by which polls and votes name it. Each member may have written a mark of its own.
     fn name(&self) -> Dot {
         if self.standing == Standing::Counted { self.held.dot } else { self.write() }
+    }
+
+    /// `None` if the row has dropped it.
+    fn value(&self) -> Option<ValueDigest> {
+        (!self.is_dropped).then(|| digest(&self.held))
     }
 
     /// The value that a member with this ballot has to mark, if there is one.
@@ -334,26 +346,40 @@ impl Votes {
         let VoteRequest { poll, ref key, pair } = *request;
         let first = Leader::load(store, self.level, key)?.and_then(|leader| {
             let ballot = self.polls.get(key).map(|poll| &poll.ballot);
-            let first = match ballot.filter(|ballot| ballot.stamp == leader.held.stamp) {
-                Some(ballot) => ballot.dot,
-                None if leader.standing == Standing::Marked && self.has_room_for(&leader.held) => ABSTENTION,
-                None => leader.name(),
+            let (first, value) = match ballot.filter(|ballot| ballot.stamp == leader.held.stamp) {
+                Some(ballot) => (ballot.dot, Some(digest(ballot))),
+                None if leader.standing == Standing::Marked && self.has_room_for(&leader.held) => {
+                    (ABSTENTION, None)
+                }
+                None => (leader.name(), leader.value()),
             };
             // Otherwise the asker has another collision in mind, or has yet to receive a result.
-            (pair.contains(&leader.name()) || pair.contains(&first)).then_some(first)
+            (pair.contains(&leader.name()) || pair.contains(&first)).then_some(Vote { first, value })
         });
+        let value = first.and_then(|vote| vote.value).filter(|_| self.level.has(Feature::ValueVotes));
+        let first = first.map(|vote| vote.first);
         out.count("votes_cast", u64::from(first.is_some_and(|first| first != ABSTENTION)));
-        out.send(from, Message::VoteReply(VoteReply { poll, first }));
+        let reply = VoteReply { poll, first };
+        match value {
+            Some(value) => out.send(from, Message::ValueVote(reply, value)),
+            None => out.send(from, Message::VoteReply(reply)),
+        }
         Ok(())
     }
 
     /// Notes the vote of a member.
-    pub fn on_vote_reply(&mut self, from: &NodeId, reply: &VoteReply, out: &mut Outbox) {
+    pub fn on_vote_reply(
+        &mut self,
+        from: &NodeId,
+        reply: &VoteReply,
+        value: Option<ValueDigest>,
+        out: &mut Outbox,
+    ) {
         let Some(poll) = self.by_number.get(&reply.poll).and_then(|key| self.polls.get_mut(key)) else {
             return out.count("answers_late", 1);
         };
         let Some(first) = reply.first.filter(|_| poll.votes.awaits(from)) else { return };
-        poll.votes.on_answer(from, first);
+        poll.votes.on_answer(from, Vote { first, value });
         if !poll.votes.awaits_any() {
             (poll.count_at, self.next) = (Instant::default(), Some(Instant::default()));
         }
@@ -382,7 +408,7 @@ impl Votes {
                 continue;
             };
             poll.votes.answers.retain(|voter, _| voters.binary_search(voter).is_ok());
-            match poll.outcome(&key, &leader, voters.len(), out) {
+            match poll.outcome(&key, &leader, voters.len(), self.level, out) {
                 PollOutcome::Over => {
                     self.close(&key);
                     continue;
@@ -455,13 +481,33 @@ impl Poll {
         }
     }
 
-    /// Counts the votes of this node and of its `peers`, of which some may be missing.
-    fn outcome(&self, key: &Key, leader: &Leader, peers: usize, out: &mut Outbox) -> PollOutcome {
+    /// The votes for each value, including that of this node. Equal values go by one dot: that of the ballot or the leader, if possible.
+    fn counts(&self, leader: &Leader) -> BTreeMap<Dot, u16> {
+        let mut names = BTreeMap::from_iter(leader.value().map(|value| (value, leader.name())));
+        names.insert(digest(&self.ballot), self.ballot.dot);
         let mut counts = BTreeMap::from([(self.ballot.dot, 1_u16)]);
-        self.votes.answers.values().for_each(|dot| *counts.entry(*dot).or_default() += 1);
-        counts.remove(&ABSTENTION);
+        for vote in self.votes.answers.values().filter(|vote| vote.first != ABSTENTION) {
+            let name = vote.value.map_or(vote.first, |value| *names.entry(value).or_insert(vote.first));
+            *counts.entry(name).or_default() += 1;
+        }
+        counts
+    }
+
+    /// Counts the votes of this node and of its `peers`, of which some may be missing.
+    fn outcome(
+        &self,
+        key: &Key,
+        leader: &Leader,
+        peers: usize,
+        level: ClusterLevel,
+        out: &mut Outbox,
+    ) -> PollOutcome {
+        let mut counts = self.counts(leader);
         let missing = (peers - self.votes.answers.len()) as u16;
-        if leader.name() == self.ballot.dot {
+        let shares_value = level.has(Feature::ValueVotes)
+            && leader.standing != Standing::Counted
+            && leader.value() == Some(digest(&self.ballot));
+        if leader.name() == self.ballot.dot || shares_value {
             // The voters of the leader only keep their ballots for those of a rival, which have both values.
             return if missing == 0 && counts.len() == 1 { PollOutcome::Over } else { PollOutcome::Open };
         }
@@ -509,6 +555,16 @@ impl Poll {
         let result = VoteResult { key: key.clone(), pair, confirmed: Version { votes: 0, ..winner }, votes };
         PollOutcome::Decided(Box::new(((!mark_stands).then_some(result), count)))
     }
+}
+
+fn digest(version: &Version) -> ValueDigest {
+    let mut hasher = blake3::Hasher::new_derive_key("reknit 2027-01 value of a vote");
+    hasher.update(&(version.content_type.len() as u64).to_be_bytes());
+    hasher.update(version.content_type.as_bytes());
+    hasher.update(&version.value);
+    let mut bytes = [0; 16];
+    hasher.finalize_xof().fill(&mut bytes);
+    ValueDigest(bytes)
 }
 
 /// Whether a ballot still matters beside the leader of its row.

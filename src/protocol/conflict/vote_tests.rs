@@ -82,7 +82,7 @@ fn poll(ballots: &[Option<u8>]) -> Option<(u8, u16)> {
         let Action::Send(peer, Message::VoteRequest(request)) = action else { continue };
         let first = ballots[peer.as_str()[1..].parse::<usize>().unwrap()].map(|number| value(number).dot);
         for _ in 0..2 {
-            votes.on_vote_reply(&peer, &VoteReply { poll: request.poll, first }, &mut out);
+            votes.on_vote_reply(&peer, &VoteReply { poll: request.poll, first }, None, &mut out);
         }
     }
     votes.on_tick(now + VOTE_MAX, &store, &seen, &members, &mut out).unwrap();

@@ -85,7 +85,7 @@ kinds! {
      8 "step-end"               StepEnd              => Replication AfterData  Handshake true;
      9 "refuse"                 Refuse               => Gossip      Membership Anybody   false;
     10 "vote-request"           VoteRequest          => Conflicts   Control    Members   false;
-    11 "vote-reply"             VoteReply            => Conflicts   Control    Members   false;
+    11 "vote-reply"             VoteReply | ValueVote => Conflicts  Control    Members   false;
     12 "handshake"              Handshake            => Deletes     Control    Members   false;
     13 "dots-request"           DotsRequest          => Deletes     Control    Members   false;
     14 "dots"                   Dots                 => Deletes     Control    Members   false;

@@ -116,7 +116,13 @@ pub enum Message {
     RankedOffer(Box<OfferNote>, Burden),
     /// The sender's wall clock, and the damage of its rows. From cluster level 10 on.
     Checkup(Box<CheckupNote>),
+    /// Takes the place of [`Message::VoteReply`] for a member that has a value, from cluster level 11 on.
+    ValueVote(VoteReply, ValueDigest),
 }
+
+/// A hash of the bytes and the media type of a value.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
+pub struct ValueDigest(pub(crate) [u8; 16]);
 
 /// A question of a checkup, its answer, or both.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]

@@ -65,6 +65,7 @@ pub(crate) fn unpack(
         | Causality::After(_)
         | Causality::Side(_)
         | Causality::Majority(_)
+        | Causality::Succeeds(_)
         | Causality::Together(_) => {
             unreachable!("format 1 has no such head")
         }
@@ -172,6 +173,7 @@ fn write(causality: &Causality) -> Vec<u8> {
         | Causality::After(_)
         | Causality::Side(_)
         | Causality::Majority(_)
+        | Causality::Succeeds(_)
         | Causality::Together(_) => {}
         Causality::Replaces(dots) => {
             out.push(SIBLING);

@@ -2,6 +2,7 @@
 //!
 //! ```text
 //! replaces:    1 | runs u32 | (origin u64, first u64, last u64) for each run
+//! succeeds:    9 | stamp | as replaces
 //! counter:     3 | reset | deadline | retired sum | parts u32 | (origin u64, began, seq u64, sum i64) for each
 //! cell:        4 | see `cell`
 //! after:       5 | writes u32 | (partition u64, dot) for each
@@ -21,7 +22,7 @@ use super::stamp::{decode_stamp, encode_stamp};
 use super::{cell, count, encode_dot};
 use crate::model::{
     Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Origin, Parent, Part, PartId, PartitionId,
-    RetiredSum, SideNote, TransactionId, VersionVector, WallTime,
+    RetiredSum, SideNote, Succession, TransactionId, VersionVector, WallTime,
 };
 
 const REPLACES: u8 = 1;
@@ -32,6 +33,7 @@ const AFTER: u8 = 5;
 const SIDE: u8 = 6;
 const MAJORITY: u8 = 7;
 const TOGETHER: u8 = 8;
+const SUCCEEDS: u8 = 9;
 
 const FULL: u8 = 0;
 const PATCH: u8 = 1;
@@ -45,6 +47,11 @@ pub fn encode_causality(out: &mut Vec<u8>, causality: &Causality) {
         Causality::Replaces(dots) => {
             out.push(REPLACES);
             encode_dots(out, dots);
+        }
+        Causality::Succeeds(succession) => {
+            out.push(SUCCEEDS);
+            encode_stamp(out, succession.plain_until);
+            encode_dots(out, &succession.dots);
         }
         Causality::Transaction(edit) => {
             out.push(TRANSACTION);
@@ -107,13 +114,17 @@ pub fn decode_causality(bytes: &[u8]) -> Option<Causality> {
 
 /// Whether this release knows the kind of metadata that begins with this byte.
 pub(super) fn is_known(kind: u8) -> bool {
-    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER, SIDE, MAJORITY, TOGETHER].contains(&kind)
+    [REPLACES, TRANSACTION, COUNTER, CELL, AFTER, SIDE, MAJORITY, TOGETHER, SUCCEEDS].contains(&kind)
 }
 
 /// Reads metadata that is not [`Causality::None`].
 pub(super) fn read_causality(at: &mut Cursor<'_>) -> Option<Causality> {
     match at.u8()? {
         REPLACES => decode_dots(at).map(Causality::Replaces),
+        SUCCEEDS => {
+            let plain_until = decode_stamp(at)?;
+            Some(Causality::Succeeds(Box::new(Succession { dots: decode_dots(at)?, plain_until })))
+        }
         TRANSACTION => decode_edit(at).map(|edit| Causality::Transaction(Box::new(edit))),
         COUNTER => decode_counter(at).map(|counter| Causality::Counter(Box::new(counter))),
         CELL => cell::decode(at).map(|state| Causality::Cell(Box::new(state))),

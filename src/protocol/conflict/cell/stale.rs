@@ -153,6 +153,7 @@ pub(crate) fn make_lasting(version: &mut Version, old: Origin) {
         }
         Causality::None
         | Causality::Replaces(_)
+        | Causality::Succeeds(_)
         | Causality::Transaction(_)
         | Causality::After(_)
         | Causality::Side(_)

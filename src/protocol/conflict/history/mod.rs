@@ -25,7 +25,7 @@ use crate::model::{
     Causality, Dot, DotSet, Edit, EditKind, Key, Parent, Stamp, Strategy, Version, VersionVector,
 };
 use crate::protocol::conflict::key_state::Known;
-use crate::protocol::conflict::order;
+use crate::protocol::conflict::{order, plain};
 
 /// Maximum number of transactions of a key from its latest full write or delete on. A patch that would exceed it is refused. Full
 /// writes, deletes and merges have no limit.
@@ -324,7 +324,7 @@ fn edit(version: &Version) -> Option<&Edit> {
     version.causality.edit()
 }
 
-/// The union of two sets of transactions, in dot order.
+/// The union of two sets of transactions, in dot order. It lacks the [`plain`] versions that were replaced before the key got its policy.
 pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
     let mut merged: BTreeMap<Dot, &Version> = ours.iter().map(|version| (version.dot, version)).collect();
     for version in theirs {
@@ -333,7 +333,11 @@ pub fn merge(ours: &[Version], theirs: &[Version]) -> Vec<Version> {
             merged.insert(version.dot, version);
         }
     }
-    merged.into_values().cloned().collect()
+    let mut merged = merged.into_values().cloned().collect();
+    plain::drop_replaced(&mut merged, |new, old| {
+        edit(new).is_some_and(|edit| edit.parents.iter().any(|parent| parent.dot == old.dot))
+    });
+    merged
 }
 
 /// The log events of a merge: a new fork, and transactions that reads do not show because of the fork.
