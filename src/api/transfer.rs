@@ -30,7 +30,7 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{
     Causality, ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp,
-    Version, WallTime,
+    Succession, Version, WallTime,
 };
 use crate::old_names;
 use crate::store::{self, KeySpan, OrphanPosition, Store};
@@ -74,6 +74,9 @@ pub struct ExportedVersion {
     /// The same with the parts that need cluster level 10. Earlier releases ignore this field, and import the rest.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     ranked_causality: String,
+    /// The `millis` and `counter` up to which a sibling replaces the values of a former policy.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    replaces_until: Option<(u64, u16)>,
     #[serde(default, skip_serializing_if = "is_zero")]
     votes: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -153,7 +156,11 @@ impl ExportedVersion {
             store::encode_causality(&mut bytes, causality);
             STANDARD.encode(bytes)
         };
-        let unranked = version.causality.unranked();
+        let causality = match version.causality.replaced_dots() {
+            Some(dots) => &Causality::Replaces(dots.clone()),
+            None => &version.causality,
+        };
+        let unranked = causality.unranked();
         let vote_winner = version.vote_winner.map(|dot| (dot.origin.to_string(), dot.seq));
         ExportedVersion {
             format: Some(EXPORT_FORMAT),
@@ -162,8 +169,9 @@ impl ExportedVersion {
             origin: version.dot.origin.to_string(),
             seq: version.dot.seq,
             author_joined: version.author_joined.0,
-            causality: encode(unranked.as_ref().unwrap_or(&version.causality)),
-            ranked_causality: unranked.map(|_| encode(&version.causality)).unwrap_or_default(),
+            causality: encode(unranked.as_ref().unwrap_or(causality)),
+            ranked_causality: unranked.map(|_| encode(causality)).unwrap_or_default(),
+            replaces_until: version.causality.plain_until().map(|until| (until.millis, until.counter)),
             votes: version.votes,
             vote_winner: vote_winner.clone(),
             ruling: version.votes,
@@ -187,6 +195,13 @@ impl ExportedVersion {
             if self.ranked_causality.is_empty() { &self.causality } else { &self.ranked_causality };
         let causality = STANDARD.decode(causality).ok().and_then(|bytes| store::decode_causality(&bytes));
         let causality = causality.ok_or("`causality` is not valid metadata of an export")?;
+        let causality = match (causality, self.replaces_until) {
+            (causality, None) => causality,
+            (Causality::Replaces(dots), Some((millis, counter))) => {
+                Causality::Succeeds(Box::new(Succession { dots, plain_until: Stamp { millis, counter } }))
+            }
+            _ => return Err("only a sibling can have `replaces_until`".to_owned()),
+        };
         Ok(Version {
             stamp: Stamp { millis: self.millis, counter: self.counter },
             dot: dot(&self.origin, self.seq)?,
@@ -297,7 +312,7 @@ pub struct ImportSummary {
     superseded: u64,
     /// Versions that this node had seen before.
     known: u64,
-    /// Versions with invalid metadata.
+    /// Versions with invalid metadata, which `partial=true` has left out.
     malformed: u64,
 }
 
@@ -368,6 +383,13 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     }
     state.import(&mut part, &mut summary).await?;
     ends.check(may_be_partial)?;
+    if summary.malformed > 0 && !may_be_partial {
+        let detail = format!(
+            "{} versions have invalid metadata, and only the others were stored; `partial=true` or --skip-invalid allows that",
+            summary.malformed
+        );
+        return Err(Problem::new(Code::BadBody, detail));
+    }
     Ok(json(&old_names::http::with_fields(old_names::http::IMPORT, &summary)))
 }
 

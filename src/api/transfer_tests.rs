@@ -69,7 +69,8 @@ async fn an_invalid_line_of_an_import_is_named() {
     let answer = bed.send("POST /import", &[], line).await;
     assert_eq!(answer.problem(), problem(400, "bad-body"));
     let far = r#"{"key":"a","versions":[{"millis":1,"counter":0,"origin":"1","seq":0,"author_joined":1}]}"#;
-    assert_eq!(import(bed, far).await["malformed"], 1);
+    assert_eq!(send(far).await.problem(), problem(400, "bad-body"));
+    assert_eq!(bed.send("POST /import?partial=true", &[], far).await.json()["malformed"], 1);
 }
 
 #[tokio::test]
@@ -130,7 +131,7 @@ async fn an_import_cannot_name_numbers_that_a_running_node_has_not_issued() {
     line["versions"][0]["seq"] = 2.into();
     line["versions"][0]["millis"] = 1.into();
 
-    assert_eq!(import(&bed, &line.to_string()).await["malformed"], 1);
+    assert_eq!(bed.send("POST /import?partial=true", &[], line.to_string()).await.json()["malformed"], 1);
 
     bed.put("b", "2").await;
     assert_eq!(bed.ask("GET /kv/b").await.text(), "2");

@@ -163,7 +163,7 @@ fn an_export_that_lacks_its_last_line_or_valid_metadata_is_no_success() {
 
     let malformed =
         r#"{"key":"d","versions":[{"millis":1,"counter":0,"origin":"1","seq":0,"author_joined":1}]}"#;
-    assert_eq!(import(&target, &[], malformed).0, 7);
+    assert_eq!(import(&target, &[], malformed).0, 2);
     assert_eq!(import(&target, &["--skip-invalid"], malformed).0, 0);
 }
 

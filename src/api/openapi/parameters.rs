@@ -91,7 +91,11 @@ pub static REVERSE: Parameter = query("reverse", "Lists keys in descending order
 pub static KEYS_ONLY: Parameter = query("keys_only", "Omits the values", switch);
 pub static PARTIAL: Parameter =
     query("partial", "Leaves out keys that no reachable node holds, and names them in `unserved`", switch);
-pub static PARTIAL_EXPORT: Parameter = query("partial", "Accepts an export that lacks its last line", switch);
+pub static PARTIAL_EXPORT: Parameter = query(
+    "partial",
+    "Accepts an export that lacks its last line, and lets an import leave out invalid versions",
+    switch,
+);
 pub static ORPHANED_START: Parameter = query(
     "orphaned_start",
     "`orphaned_next` of the previous page; the page then has only orphaned versions",

@@ -19,7 +19,7 @@ pub use reader::{ImportRecords, records};
 pub use record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
 
 use super::arguments::{ImportArguments, ImportFormat};
-use super::failure::{CliFailure, not_understood};
+use super::failure::CliFailure;
 use super::options::OutputFormat;
 use super::progress::ProgressLine;
 use super::show::{print, print_rows, show, status_table, warn};
@@ -215,20 +215,10 @@ impl ImportArguments {
         output: OutputFormat,
         records: impl Iterator<Item = NumberedRecord>,
     ) -> Result<(), CliFailure> {
-        let (summary, error) = send::versions(client, records)?;
+        let (summary, error) = send::versions(client, records, self.skip_invalid)?;
         show(output, &summary, status_table)?;
         let outcome = "the lines before it are stored; importing them again changes nothing";
-        if let Some(error) = error {
-            return Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome.into()));
-        }
-        let summary: serde_json::Value = serde_json::from_slice(&summary).map_err(not_understood)?;
-        match summary["malformed"].as_u64() {
-            Some(count @ 1..) if !self.skip_invalid => Err(CliFailure::Incomplete(format!(
-                "{}: the node has left out {count} versions with invalid metadata; --skip-invalid allows that",
-                self.name()
-            ))),
-            _ => Ok(()),
-        }
+        error.map_or(Ok(()), |error| Err(CliFailure::Stopped(Box::new(self.failure(error)), outcome.into())))
     }
 
     fn refused(&self, error: ImportError) -> CliFailure {

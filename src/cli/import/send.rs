@@ -107,9 +107,11 @@ fn stopped(
 pub(super) fn versions(
     client: &HttpClient,
     records: impl Iterator<Item = NumberedRecord>,
+    skips_invalid: bool,
 ) -> Result<(Vec<u8>, Option<ImportError>), CliFailure> {
     let mut body = ExportBody { records, line: Cursor::default(), lines: 0, error: None };
-    let summary = client.post_stream("/import", &mut body).map_err(|error| {
+    let path = if skips_invalid { "/import?partial=true" } else { "/import" };
+    let summary = client.post_stream(path, &mut body).map_err(|error| {
         let outcome = "earlier lines may be stored; importing them again changes nothing";
         CliFailure::Stopped(Box::new(error.into()), outcome.into())
     })?;
