@@ -15,7 +15,7 @@ use std::time::Duration;
 use serde::{Deserialize, Serialize};
 use xxhash_rust::xxh3::xxh3_64;
 
-use super::answer_table::{ANSWERS_BYTES_MAX, AnswerTable, NamedWrite, REMEMBERED_FOR, WriteEnd};
+use super::answer_table::{ANSWERS_BYTES_MAX, AnswerTable, KeyedWrite, REMEMBERED_FOR, WriteEnd};
 use crate::model::{Now, WallTime};
 
 const FILE_PREFIX: &str = "reknit.answers.";
@@ -25,7 +25,7 @@ const FILE_BYTES_MAX: usize = 256 << 20;
 /// The state of a write at one time. The last entry of a name counts.
 #[derive(Serialize, Deserialize)]
 pub(super) struct JournalEntry {
-    pub write: NamedWrite,
+    pub write: KeyedWrite,
     pub at: WallTime,
     pub end: WriteEnd,
 }

@@ -24,7 +24,7 @@ pub(super) type WriteName = [u8; 16];
 
 /// A write with an `Idempotency-Key`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub(super) struct NamedWrite {
+pub(super) struct KeyedWrite {
     pub name: WriteName,
     /// A digest of the request.
     pub fingerprint: [u8; 16],
@@ -53,7 +53,7 @@ pub(super) enum WriteStart<'a> {
 pub(super) struct RunningWrite<'a> {
     table: &'a AnswerTable,
     clock: &'a dyn Clock,
-    write: NamedWrite,
+    write: KeyedWrite,
     pub end: WriteEnd,
 }
 
@@ -82,7 +82,7 @@ impl AnswerTable {
     ///
     /// # Errors
     /// The name belongs to another request, the write is still running, its answer is lost, or the table is full.
-    pub fn start<'a>(&'a self, write: NamedWrite, clock: &'a dyn Clock) -> Result<WriteStart<'a>, Problem> {
+    pub fn start<'a>(&'a self, write: KeyedWrite, clock: &'a dyn Clock) -> Result<WriteStart<'a>, Problem> {
         let mut writes = self.lock();
         writes.forget(clock.now().mono);
         if let Some(first) = writes.by_name.get(&write.name) {
@@ -100,7 +100,7 @@ impl AnswerTable {
     }
 
     /// Remembers the end of a write until this time, which must not be before that of earlier calls.
-    pub fn end(&self, write: NamedWrite, end: WriteEnd, until: Instant) {
+    pub fn end(&self, write: KeyedWrite, end: WriteEnd, until: Instant) {
         let mut writes = self.lock();
         let answer = match end {
             WriteEnd::Refused => return drop(writes.by_name.remove(&write.name)),
@@ -140,7 +140,7 @@ impl RememberedWrites {
 }
 
 impl RememberedWrite {
-    fn answer_to(&self, repeat: NamedWrite) -> Result<Bytes, Problem> {
+    fn answer_to(&self, repeat: KeyedWrite) -> Result<Bytes, Problem> {
         if self.fingerprint != repeat.fingerprint {
             let detail = "this Idempotency-Key was already used for a different request";
             return Err(Problem::new(Code::IdempotencyKeyReused, detail));

@@ -1,8 +1,8 @@
 use super::*;
 use crate::api::testbed::Bed;
 
-fn write(number: usize) -> NamedWrite {
-    NamedWrite { name: (number as u128).to_be_bytes(), fingerprint: [0; 16] }
+fn write(number: usize) -> KeyedWrite {
+    KeyedWrite { name: (number as u128).to_be_bytes(), fingerprint: [0; 16] }
 }
 
 /// The answer to a request, `None` if it is executed, or its error. An execution ends with `end`.

@@ -13,7 +13,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use super::answer_journal::JournalEntry;
-use super::answer_table::{NamedWrite, WriteEnd, WriteStart};
+use super::answer_table::{KeyedWrite, WriteEnd, WriteStart};
 use super::context::CONTEXT;
 use super::media::whole_body;
 use super::problem::{Code, Problem, single_header};
@@ -77,7 +77,7 @@ pub(super) async fn once(
 
 /// Each token has its own keys. The fingerprint includes the client's rights, because after a change of them, the first answer
 /// could contain data that the client may no longer read.
-fn identify(parts: &Parts, body: &[u8]) -> Result<NamedWrite, Problem> {
+fn identify(parts: &Parts, body: &[u8]) -> Result<KeyedWrite, Problem> {
     let key = single_header(&parts.headers, &IDEMPOTENCY_KEY)?.unwrap_or_default();
     if key.is_empty() || key.len() > KEY_BYTES_MAX {
         let detail = format!("Idempotency-Key must have 1 to {KEY_BYTES_MAX} characters");
@@ -88,7 +88,7 @@ fn identify(parts: &Parts, body: &[u8]) -> Result<NamedWrite, Problem> {
     let headers = [IF_MATCH, IF_NONE_MATCH, CONTEXT, CONTENT_TYPE]
         .map(|name| Vec::from_iter(parts.headers.get_all(name)));
     let head = format!("{grant:?}\n{} {target:?}\n{headers:?}\n", parts.method);
-    Ok(NamedWrite {
+    Ok(KeyedWrite {
         name: digest(format!("{:?}\n", grant.name()).as_bytes(), key.as_bytes()),
         fingerprint: digest(head.as_bytes(), body),
     })
@@ -141,7 +141,7 @@ fn replay(encoded: &[u8]) -> Result<Response, Problem> {
 
 impl ApiState {
     /// Adds the state of a write to the journal, if the node has one.
-    async fn note(self: &Arc<Self>, write: NamedWrite, end: WriteEnd) -> Result<(), Problem> {
+    async fn note(self: &Arc<Self>, write: KeyedWrite, end: WriteEnd) -> Result<(), Problem> {
         let Some(journal) = self.journal.get().cloned() else { return Ok(()) };
         let entry = JournalEntry { write, at: self.app.clock.now().wall, end };
         self.store.blocking(move |_| Ok(journal.append(entry))).await?.map_err(|error| {

@@ -35,6 +35,7 @@ names! {
     ExpiringCertificate "certificate-expiring",
     ExpiredCertificate "certificate-expired",
     FormerMember "backup-member-unmet",
+    UnmetCluster "cluster-unmet",
     WaitingRules "rules-wait",
     OtherNextRules "rules-lag",
 }
@@ -113,6 +114,11 @@ pub(super) fn trouble_text(
         TroubleKind::FormerMember => format!(
             "this node was restored from a backup, and has not met its member {id} or that cluster since; until then it frees no \
              deleted or expired data, and keeps its cluster level; if it is a separate cluster, run `reknit members remove {id}`"
+        ),
+        TroubleKind::UnmetCluster => format!(
+            "this node is new and has not met its cluster; it takes writes, but cannot tell whether a key is absent; start its \
+             seed nodes, or to found a new cluster, add its own address {} to `seed_nodes`",
+            me.address
         ),
         TroubleKind::WaitingRules => status.rule_wait.as_ref().map(RuleWait::text).unwrap_or_default(),
         TroubleKind::OtherNextRules => format!(

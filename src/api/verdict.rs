@@ -17,6 +17,10 @@ const DIVERGENCE_MAX: Duration = Duration::from_secs(15);
 /// A transfer without progress for longer is a problem.
 const STALL_MAX: Duration = Duration::from_secs(60);
 
+/// The cost of members that are down. By default, nothing removes them.
+const HELD_BACK: &str = "until the members that are down return or are removed, deleted and expired keys keep their space, \
+                         the cluster level cannot rise, and those members count for majorities";
+
 /// How well the cluster works.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, JsonSchema, Serialize)]
 #[serde(rename_all = "kebab-case")]
@@ -72,6 +76,9 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     for MemberView { member, last_seen } in members.iter().filter(|view| view.member.id != status.me.id) {
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
+    if members.iter().any(|view| view.member.state == MemberState::Down) {
+        found.note(HealthLevel::Degraded, HELD_BACK.to_owned());
+    }
     found.data(status);
     for id in &status.slow_disks {
         let text = format!(
@@ -112,10 +119,12 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     }
 }
 
-/// A node whose own certificate has expired gets no new client. With any other trouble, it serves on.
+/// A node whose own certificate has expired gets no new client, and one without its cluster refuses most reads. With any other
+/// trouble, it serves on.
 fn level_of(trouble: &Trouble, me: &Member) -> HealthLevel {
     match trouble.kind {
         TroubleKind::ExpiredCertificate(..) if trouble.member == me.id => HealthLevel::Impaired,
+        TroubleKind::UnmetCluster => HealthLevel::Impaired,
         _ => HealthLevel::Degraded,
     }
 }

@@ -95,6 +95,7 @@ fn a_verdict_names_what_needs_attention_and_what_to_do() {
         degraded: 2 of 3 members, exchanging data
         - b has been out of sync for 40 s: it lacks 0 versions, and this node lacks 40
         - c has been down for 5 min; start it again, or run `reknit members remove c` if it will not return
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
     "#]]
     .assert_eq(&verdict([(Alive, 40_000), (Down, 0)], |_| {}));
     expect![[r#"
@@ -102,6 +103,7 @@ fn a_verdict_names_what_needs_attention_and_what_to_do() {
         - the disk is full: this node takes no values; delete keys or make space, and it resumes
         - b does not answer
         - c has been down for 5 min; this node reaches no member, so check its own link and its hub first; otherwise start it again, or run `reknit members remove c` if it will not return
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
         - this node does not reach a majority of the members; writes with `ack=majority` fail
     "#]]
     .assert_eq(&verdict([(Suspect, 0), (Down, 0)], |status| status.disk_full = true));
@@ -207,6 +209,7 @@ fn each_trouble_is_named_with_its_member_and_its_remedy() {
         degraded: 2 of 3 members, in sync
         - c works at cluster level 0, and this node at 1; they exchange no data until c runs a later release, or has a higher `max_cluster_level`
         - c has been down for 5 min; it may be running, so solve the problem above first
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
         degraded: 3 of 3 members, in sync
         - the certificate of the authority of this node (a) expires in 11 days; renew the authority at all nodes and clients, and reload the nodes with SIGHUP
         impaired: 3 of 3 members, in sync
@@ -214,6 +217,7 @@ fn each_trouble_is_named_with_its_member_and_its_remedy() {
         degraded: 2 of 3 members, in sync
         - the certificate of c expired 5 min ago, so new connections fail; renew `tls_certificate` of c, and reload that node with SIGHUP
         - c has been down for 5 min; it may be running, so solve the problem above first
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
     "#]].assert_eq(&texts.concat());
 }
 

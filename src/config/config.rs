@@ -57,7 +57,7 @@ pub struct Config {
     pub gossip_interval_max: Duration,
     pub probe_interval: Duration,
     pub suspect_timeout: Duration,
-    pub forget_after: Duration,
+    pub forget_after: Option<Duration>,
     pub tombstone_grace: Duration,
     pub sync_interval: Duration,
     pub catchup_interval: Duration,
@@ -166,7 +166,10 @@ impl Config {
     pub fn settings(&self) -> Settings {
         let settings =
             Settings::new(self.node_id.clone(), self.advertise_address.clone(), self.seed_nodes.clone());
+        let has_secret = !self.cluster_secret.is_empty() || self.cluster_secret_file.is_some();
+        let admits_hosts = has_secret || self.tls().is_some() || self.insecure_peers;
         Settings {
+            expects_peers: admits_hosts || !self.placement.is_empty(),
             mode: if self.read_only { Mode::ReadOnly } else { Mode::Normal },
             timing: Timing {
                 probe_interval: self.probe_interval,

@@ -148,7 +148,7 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "seed_nodes",
-        about: "host:port of members of the cluster to join; without any, the node starts a new cluster",
+        about: "host:port of members of the cluster to join. A new node founds a cluster if the list is empty or has its own address",
         list: true,
         sets: &[],
         set: |draft, given| given.each(address).map(|seeds| draft.config.seed_nodes = seeds),
@@ -362,13 +362,15 @@ pub const KEYS: &[ConfigKey] = &[
     },
     ConfigKey {
         name: "forget_after",
-        about: "Time after which a majority of the members forgets a member that is down [default: 720h]",
+        about: "Time after which a majority of the members removes a member that is down, or `never`. Set it only if nodes end \
+                without leaving, because a removed node that returns can undo deletes [default: never]",
         list: false,
         sets: &[],
         set: |draft, given| {
-            given.one(|text| duration(text, "1m", "87600h")).map(|time| draft.config.forget_after = time)
+            let time = |text: &str| (text != NEVER).then(|| duration(text, "1m", "87600h")).transpose();
+            given.one(time).map(|time| draft.config.forget_after = time)
         },
-        show: |config| Some(duration_text(config.forget_after)),
+        show: |config| Some(config.forget_after.map_or(NEVER.to_owned(), duration_text)),
     },
     ConfigKey {
         name: "tombstone_grace",
@@ -557,3 +559,6 @@ fn period(text: &str) -> Result<std::time::Duration, String> {
 fn quoted(value: impl std::fmt::Display) -> Option<String> {
     Some(serde_json::Value::String(value.to_string()).to_string())
 }
+
+/// The value of a time that never ends.
+const NEVER: &str = "never";

@@ -451,7 +451,7 @@ fn ordinary_spellings_of_values_are_accepted() {
         load("\u{FEFF}read_only: True\r\nforget_after: 30d\r\ntombstone_grace: 1m30s\r\n", &[], &[]).unwrap();
 
     assert!(config.read_only);
-    assert_eq!(config.forget_after, Duration::from_secs(30 * 86_400));
+    assert_eq!(config.forget_after, Some(Duration::from_secs(30 * 86_400)));
     assert_eq!(config.settings().timing.tombstone_grace, Duration::from_secs(90));
 }
 

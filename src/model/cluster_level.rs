@@ -47,8 +47,10 @@ impl ClusterLevel {
     /// Level 10: majority edits, joined sides and shelves in histories. The row of a collision or a fork tells that the rivals have met.
     /// An eviction writes a marker for each element, and handshakes tell the clocks of idle nodes.
     pub const TENTH: ClusterLevel = ClusterLevel(10);
-    /// Level 11: the messages and kinds of data that release 0.1.12 adds.
+    /// Level 11: siblings replace the values of a former policy by their timestamps, and votes name their values.
     pub const ELEVENTH: ClusterLevel = ClusterLevel(11);
+    /// The level at which a node with an empty disk begins: the highest one of the last release.
+    pub const OF_EMPTY_DISK: ClusterLevel = ClusterLevel::TENTH;
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::ELEVENTH;
 

@@ -401,6 +401,14 @@ pub enum Request {
         /// The longest wait. The node may answer sooner.
         patience: Duration,
     },
+    /// A node has answered at one of the seed addresses. It may be the node itself.
+    #[serde(skip)]
+    SeedFound {
+        /// The address as it stands in the configuration.
+        seed: Address,
+        /// The node that has answered.
+        id: NodeId,
+    },
 }
 
 /// A range of records in key order.
@@ -583,8 +591,8 @@ pub enum Reply {
 /// The reason why a request was not carried out as requested.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error, Serialize, Deserialize)]
 pub enum Refusal {
-    /// The node accepts no writes in this mode. Nothing was stored.
-    #[error("this node is {0:?} and takes no writes")]
+    /// The node accepts no writes in this mode. While it is syncing, it also cannot answer for keys that it lacks. Nothing was stored.
+    #[error("this node is {0:?} and {limit}", limit = if *.0 == Mode::Syncing { "may lack this data" } else { "takes no writes" })]
     Mode(Mode),
     /// No member of the cluster accepts this node, for this reason. Nothing was stored.
     #[error("the cluster refuses this node as a member: {0}")]

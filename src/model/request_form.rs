@@ -101,6 +101,7 @@ impl Request {
             | Request::Members
             | Request::Status
             | Request::Join { .. }
+            | Request::SeedFound { .. }
             | Request::Leave { .. }
             | Request::Remove { .. }
             | Request::Drain

@@ -25,8 +25,8 @@ pub struct Timing {
     pub silence_max: Duration,
     /// Maximum time before a member asks for the votes on a timestamp collision, or asks again.
     pub vote_max: Duration,
-    /// Time after which the others forget a member that is down, if they see a majority alive.
-    pub forget_after: Duration,
+    /// Time after which the others forget a member that is down, if they see a majority alive. `None` means never.
+    pub forget_after: Option<Duration>,
     /// Time that a tombstone is kept after every member has seen it.
     pub tombstone_grace: Duration,
     /// Pause of a sync session after a message with entries.
@@ -59,7 +59,7 @@ impl Default for Timing {
             retry_max: Duration::from_secs(30),
             silence_max: Duration::from_secs(2),
             vote_max: Duration::from_secs(5),
-            forget_after: Duration::from_secs(30 * 24 * 3600),
+            forget_after: None,
             tombstone_grace: Duration::from_secs(3600),
             throttle_delay: Duration::from_millis(100),
             throttles_every_copy: false,

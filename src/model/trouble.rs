@@ -42,6 +42,8 @@ pub enum TroubleKind {
     WaitingRules,
     /// The member has new policies or placement rules in its configuration, and this node lacks them.
     OtherNextRules,
+    /// This node has begun with an empty disk, and has neither met its cluster nor founded one.
+    UnmetCluster,
 }
 
 /// The place of a certificate in the chain of a node.

@@ -64,11 +64,18 @@ impl<S: Storage> Node<S> {
         match request.as_ref().and_then(|request| self.refuses_keys(request)) {
             Some(refusal) => self.cx.out.reply(id, Reply::Refused(refusal)),
             None => match request {
+                Some(request) if self.must_listen_for(&request) => self.hold_while_listening(id, request),
                 Some(request) => self.carry_out(id, request)?,
                 None => self.cx.out.reply(id, Reply::Done),
             },
         }
         Ok(())
+    }
+
+    fn drain(&mut self, id: RequestId) {
+        self.cx.membership.update_me(self.cx.now, |me| me.mode = Mode::Draining);
+        self.cx.out.event(Level::Info, "draining", "refusing further writes".into());
+        self.cx.out.reply(id, Reply::Done);
     }
 
     fn carry_out(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
@@ -92,13 +99,13 @@ impl<S: Storage> Node<S> {
                 self.cx.membership.join(self.cx.now, address);
                 self.cx.out.reply(id, Reply::Done);
             }
-            Request::Leave { force } => self.begin_leaving(id, force),
-            Request::Remove { id: member, force } => self.on_remove(id, &member, force),
-            Request::Drain => {
-                self.cx.membership.update_me(self.cx.now, |me| me.mode = Mode::Draining);
-                self.cx.out.event(Level::Info, "draining", "refusing further writes".into());
+            Request::SeedFound { seed, id: node } => {
+                self.cx.membership.on_seed_found(seed, node);
                 self.cx.out.reply(id, Reply::Done);
             }
+            Request::Leave { force } => self.begin_leaving(id, force),
+            Request::Remove { id: member, force } => self.on_remove(id, &member, force),
+            Request::Drain => self.drain(id),
             Request::Explain { key } => {
                 let decisions = self.cx.replica.decisions(&key);
                 self.cx.out.reply(id, Reply::Explained(decisions));
@@ -463,8 +470,8 @@ impl<S: Storage> Node<S> {
         let nodes = match ack {
             Ack::Local => 1,
             Ack::Nodes(nodes) => nodes,
-            // A node that has not reached its seeds yet cannot know how many members there are. It waits for one of them.
-            Ack::Majority if !self.cx.membership.knows_any() => 2,
+            // A node that has not met its cluster cannot know how many members there are. It waits for one of them.
+            Ack::Majority if self.is_alone_without_cluster() => 2,
             Ack::Majority => u16::try_from(self.cx.membership.count() / 2 + 1).unwrap_or(u16::MAX),
         };
         Copies { nodes, is_majority: ack == Ack::Majority }

@@ -136,8 +136,9 @@ fn levels_after_a_lost_disk(takes_a_write: bool) -> [u16; 2] {
         cluster.replace_disk(name, Tables::default());
     }
     cluster.tune(|settings| settings.level_max = ClusterLevel::NINTH);
-    "ac".chars().for_each(|name| cluster.start(name));
+    "abc".chars().for_each(|name| cluster.start(name));
     cluster.run(secs(20));
+    cluster.crash('b');
     cluster.tune(|_| {});
     cluster.start('b');
     cluster.run(secs(20));

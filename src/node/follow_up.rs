@@ -115,6 +115,7 @@ impl<S: Storage> Node<S> {
         if cfg!(debug_assertions) {
             self.assert_catch_up();
         }
+        self.end_listening()?;
         self.open_gate()?;
         // The requests may have added conflicts.
         self.follow_conflicts()

@@ -71,6 +71,9 @@ impl<S: Storage> Node<S> {
         troubles.extend(self.health.checkups.iter().flat_map(|checkups| checkups.troubles(&self.cx)));
         let unmet = |member: &NodeId| Trouble { member: member.clone(), kind: TroubleKind::FormerMember };
         troubles.extend(self.cx.membership.former_members().map(unmet));
+        if self.seeks_cluster() {
+            troubles.push(Trouble { member: self.settings.id.clone(), kind: TroubleKind::UnmetCluster });
+        }
         if self.settings.next_rules.is_some() {
             troubles.push(Trouble { member: self.settings.id.clone(), kind: TroubleKind::WaitingRules });
         } else {

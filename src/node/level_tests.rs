@@ -17,12 +17,16 @@ const LATEST: fn(&mut Settings) = |_| {};
 
 /// The nodes a, b and c of the earlier release.
 fn earlier_cluster() -> Cluster {
+    cluster_of(EARLIER)
+}
+
+fn cluster_of(release: fn(&mut Settings)) -> Cluster {
     let mut cluster = Cluster::new("a b c", 1);
     for name in "abc".chars() {
         cluster.crash(name);
         cluster.replace_disk(name, Tables::default());
     }
-    cluster.tune(EARLIER);
+    cluster.tune(release);
     "abc".chars().for_each(|name| cluster.start(name));
     cluster.settle();
     cluster
@@ -64,7 +68,7 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     assert_eq!(cluster.get_everywhere("k"), ["raised"; 3]);
     assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
     cluster.crash('b');
-    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (11, Format::LATEST));
+    assert_eq!((fence(&cluster.disk('b')), format::of(&cluster.disk('b')).unwrap()), (12, Format::LATEST));
 }
 
 #[test]
@@ -91,7 +95,7 @@ fn a_level_never_falls() {
     restart(&mut cluster, "ab", EARLIER);
 
     assert_eq!(levels(&cluster, "ab"), [HIGHEST; 2]);
-    assert_eq!(fence(cluster.node('a').store()), 11);
+    assert_eq!(fence(cluster.node('a').store()), 12);
 }
 
 #[test]
@@ -115,7 +119,7 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let Reply::Refused(Refusal::NotMember(reason)) = cluster.put('c', "k", "v") else {
         panic!("c takes writes")
     };
-    assert!(reason.contains("is at cluster level 10, but c works at level 1 at most"), "{reason}");
+    assert!(reason.contains("is at cluster level 11, but c works at level 1 at most"), "{reason}");
     restart(&mut cluster, "c", LATEST);
     assert_eq!([cluster.get('a', "old"), cluster.get('c', "new")], ["1", "2"]);
 }
@@ -158,7 +162,7 @@ fn a_newcomer_of_a_higher_level_does_not_lock_out_members_that_lag() {
 
 #[test]
 fn new_nodes_that_meet_each_other_first_wait_for_their_seed_nodes() {
-    let mut cluster = earlier_cluster();
+    let mut cluster = cluster_of(|settings| settings.level_max = ClusterLevel::OF_EMPTY_DISK);
     cluster.tune(LATEST);
     cluster.partition("a b c | d e");
     ['d', 'e'].into_iter().for_each(|name| cluster.add(name));
@@ -168,7 +172,7 @@ fn new_nodes_that_meet_each_other_first_wait_for_their_seed_nodes() {
     cluster.heal();
     cluster.settle();
 
-    assert_eq!(levels(&cluster, "abcde"), [FIRST; 5]);
+    assert_eq!(levels(&cluster, "abcde"), [ClusterLevel::OF_EMPTY_DISK; 5]);
     assert_eq!(cluster.node('a').membership().count(), 5);
 }
 

@@ -261,8 +261,8 @@ fn a_leaving_node_stays_if_no_other_member_has_its_data() {
               15500 event member-down: b at b:7000
               17000 send b: ping a/1.3 b/1.0-down
               21000 send b: ping a/1.3 b/1.0-down
-              23000 event leave-unconfirmed: no other member has confirmed all of this node's data, so it stays; bring back a member or use force
-              23000 reply #1: refused: no other member has confirmed all of this node's data, so it stays; bring back a member or use force
+              23000 event leave-unconfirmed: no other member has confirmed all of this node's data, so it stays; start or remove the members that are down, or use force
+              23000 reply #1: refused: no other member has confirmed all of this node's data, so it stays; start or remove the members that are down, or use force
             put k blue
               reply #2: ok @23000.1.a2 on 1
         "#]],

@@ -37,7 +37,7 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use self::gossip::identity::{first_record, start_run};
+use self::gossip::identity::{first_format, first_record, start_run};
 use crate::collections::CollectionIndex;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Instant, MemberState, NodeId, Now};
@@ -51,7 +51,6 @@ use crate::protocol::outbox::{Action, Outbox};
 pub use crate::protocol::outbox::{Event, Level};
 use crate::protocol::replica::Replica;
 pub use crate::protocol::replication::pull::BootstrapStreams;
-use crate::storage::format::{self};
 use crate::storage::rows::{self};
 use crate::storage::{Batch, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
@@ -154,7 +153,7 @@ impl<S: Storage> Node<S> {
         let mut rng = ChaCha8Rng::from_seed(rng);
         let mut out = Outbox::default();
         out.links = LinkView::new(settings.linking);
-        let format = format::of(&store)?;
+        let format = first_format(&store, &settings)?;
         // A node with placement rules has checked all its replicas before it moved any rows.
         if !settings.is_partition && settings.placement == 0 {
             policy_check::check_policies(&store, &settings.policies)?;
@@ -212,6 +211,7 @@ impl<S: Storage> Node<S> {
         node.take_in_rebuilt_rows()?;
         node.resume_removals()?;
         node.plan_scrub();
+        node.seek_cluster_if_new()?;
         node.follow_state()?;
         Ok(node)
     }

@@ -14,6 +14,7 @@ use crate::storage::{Storage, StorageError};
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct HostState {
     level: crate::model::ClusterLevel,
+    author_joined: crate::model::WallTime,
     awaits_evidence: bool,
     awaits_former_members: bool,
     /// Whether it has seed nodes, but knows no other member yet.
@@ -104,6 +105,12 @@ impl<S: Storage> Node<S> {
         self.replication.pulls().is_filling().then(|| self.replication.pulls().progress().moved)
     }
 
+    /// Whether other replicas get their versions through this one.
+    pub(crate) fn is_hub(&self) -> bool {
+        let peers = self.cx.membership.data_peers();
+        peers.iter().any(|peer| !crate::protocol::replication::hubs::beyond(&self.cx, peer).is_empty())
+    }
+
     /// Sets the other nodes that may hold keys of the partition. Garbage collection waits until they are known, and all of
     /// them are its members.
     pub(crate) fn set_holders(&mut self, holders: Option<Vec<NodeId>>) {
@@ -118,6 +125,7 @@ impl<S: Storage> Node<S> {
     pub(crate) fn as_host(&self) -> HostState {
         HostState {
             level: self.cluster_level(),
+            author_joined: self.author_joined(),
             awaits_evidence: self.awaits_evidence(),
             awaits_former_members: self.cx.membership.awaits_former_members(),
             seeks_cluster: !self.settings.seeds.is_empty() && self.cx.membership.count() == 1,
@@ -125,6 +133,7 @@ impl<S: Storage> Node<S> {
     }
 
     pub(crate) fn follow_host_state(&mut self, now: Now, host: HostState) -> Result<(), StorageError> {
+        self.set_age_of_host(host.author_joined);
         self.set_host_awaits_evidence(host.awaits_evidence);
         self.cx.membership.set_host_awaits_former_members(host.awaits_former_members);
         self.cx.replica.set_host_seeks_cluster(host.seeks_cluster);

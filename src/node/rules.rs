@@ -61,7 +61,9 @@ pub fn rules_for_start(store: &dyn Read, configured: ClusterRules) -> Result<Sta
         Err(StorageError::Format(text)) if has_waited => Some(text),
         Err(error) => return Err(error),
     };
-    let has_reason = has_laggards(&former) || obstacle.is_some();
+    // A repair that has taken the identity may have taken members, too. The node then waits until a peer has told them.
+    let may_lack_members = has_waited && me.is_none();
+    let has_reason = has_laggards(&former) || obstacle.is_some() || may_lack_members;
     if !has_reason || check_policies(store, &former.policies).is_err() {
         return Ok(StartRules { present: configured, next: None });
     }
@@ -129,7 +131,8 @@ impl<S: Storage> Node<S> {
         let (now, members) = (self.cx.now.mono, &self.cx.membership);
         // A restart would cancel a departure.
         let hands_off = members.me().partitions().is_some_and(|own| own.capacity == 0);
-        if self.gossip.is_departing() || hands_off || !change.laggards(members.others()).is_empty() {
+        let may_have_laggards = !members.knows_members() || !change.laggards(members.others()).is_empty();
+        if self.gossip.is_departing() || hands_off || may_have_laggards {
             (self.restart_turn, self.timers[NodeTimer::Rules]) = (None, None);
             return;
         }

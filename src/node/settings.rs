@@ -17,6 +17,8 @@ pub struct Settings {
     pub address: Address,
     /// Addresses of seed nodes. The node's own address is ignored.
     pub seeds: Vec<Address>,
+    /// Whether other settings show that the node is meant to have peers, even if it has no seed nodes.
+    pub expects_peers: bool,
     /// [`Mode::Normal`] or [`Mode::ReadOnly`].
     pub mode: Mode,
     /// The cluster secret, from which the key of all fingerprints derives. Empty for a cluster without a secret.
@@ -70,12 +72,18 @@ impl Settings {
         level.up_to(if self.is_partition { level } else { self.level_max })
     }
 
+    /// Whether an empty node must look for its cluster before it calls a key absent. Otherwise it is a new single node.
+    pub(crate) fn may_have_cluster(&self) -> bool {
+        !self.is_partition && (self.expects_peers || !self.seeds.is_empty())
+    }
+
     /// Default settings.
     pub fn new(id: NodeId, address: Address, seeds: Vec<Address>) -> Settings {
         Settings {
             id,
             address,
             seeds,
+            expects_peers: false,
             mode: Mode::Normal,
             cluster_secret: Vec::new(),
             policies: Policies::default(),

@@ -401,7 +401,7 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
             get k
               send b: read-ask
             put k mine
-              reply #1: refused: this node is Syncing and takes no writes
+              reply #1: refused: this node is Syncing and may lack this data
             after 100s
               32300 send b: read-ask
               32600 send b: read-ask
@@ -421,7 +421,7 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
               36200 send b: read-ask
               36500 send b: read-ask
               36800 send b: read-ask
-              37000 reply #0: refused: this node is Syncing and takes no writes
+              37000 reply #0: refused: this node is Syncing and may lack this data
               41000 send b: ping a/1.2 b/1.0-down
               51000 send b: ping a/1.2 b/1.0-down
               61000 send b: ping a/1.2 b/1.0-down
@@ -433,7 +433,7 @@ fn a_stalled_bootstrap_never_answers_that_a_key_is_absent() {
               121000 send b: ping a/1.2 b/1.0-down
               131000 send b: ping a/1.2 b/1.0-down
             get k
-              reply #2: refused: this node is Syncing and takes no writes
+              reply #2: refused: this node is Syncing and may lack this data
             put k mine
               reply #3: ok @132000.1.a1 on 1
         "#]],

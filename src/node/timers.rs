@@ -15,6 +15,8 @@ pub(super) enum NodeTimer {
     CatchUp,
     /// Set while requests wait at the gate.
     Gate,
+    /// Set while requests for a majority wait for the first member of a new node.
+    Listening,
     Leaving,
     /// The next attempt to get space on a full disk.
     DiskRetry,

@@ -141,16 +141,12 @@ fn nodes_that_start_together_create_only_the_replicas_that_they_keep() {
     let placement = crate::model::Placement::new([rule("", 16, 2, None)]).unwrap();
     let own = PlacementSettings { placement, capacity: 1, ..PlacementSettings::default() };
     cluster.add('a', own.clone());
-    let first = cluster.events.len();
     for name in "bcdef".chars() {
         cluster.add(name, own.clone());
         cluster.run(Duration::from_millis(100));
     }
     cluster.run(secs(20));
 
-    // The first node has no seeds, so it begins with all partitions.
-    let created =
-        cluster.events[first..].iter().filter(|(.., event)| event.name == "partition-gaining").count();
-    assert_eq!(created, "bcdef".chars().map(|name| cluster.node(name).held.len()).sum::<usize>());
+    assert_eq!(cluster.events.iter().filter(|(.., event)| event.name == "partition-gaining").count(), 32);
     assert_eq!("abcdef".chars().map(|name| cluster.node(name).held.len()).sum::<usize>(), 32);
 }

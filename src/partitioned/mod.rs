@@ -365,10 +365,10 @@ impl<S: Storage> PartitionedNode<S> {
             self.copies.update(now.mono, partition, None);
             return Ok(false);
         };
-        // A replica that this node will drop needs no more data, unless it is in the quorum. Others wait for it then.
+        // A replica that this node will drop needs no more data, unless it is in the quorum or a hub. Others wait for it then.
         // Without owners, it stays.
         let has_no_owner = held.told.as_ref().is_some_and(|told| told.owners.is_empty());
-        let is_kept = !held.is_losing || held.node.is_in_quorum() || has_no_owner;
+        let is_kept = !held.is_losing || held.node.is_in_quorum() || has_no_owner || held.node.is_hub();
         self.copies.update(now.mono, partition, held.node.bootstrap_progress().filter(|_| is_kept));
         let before = std::mem::replace(&mut held.wakeup, held.node.rest());
         if before != held.wakeup {

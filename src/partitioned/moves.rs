@@ -116,8 +116,9 @@ impl<S: Storage> PartitionedNode<S> {
         self.last_look = now.mono;
         self.has_changed |= self.arrivals.end().is_some_and(|at| at <= now.mono);
         let membership = self.main.membership();
-        self.has_changed |=
-            std::mem::replace(&mut self.knows_members, membership.knows_members()) != self.knows_members;
+        let knows_members = membership.knows_members() && !self.main.seeks_cluster();
+        self.has_changed |= knows_members != self.knows_members;
+        self.knows_members = knows_members;
         if !self.knows_members && now.mono < self.alone_from {
             // A node that knows only some of the members could take a partition as new although others have its data.
             return false;

@@ -1,7 +1,7 @@
 //! The state of a replica: whether it has the data of its cluster. It is durable, and apart from the operator's mode.
 //!
 //! ```text
-//! Empty ── meets data ──▶ Copying ── caught up ──▶ Complete ◀── caught up ── Resyncing
+//! Empty ── seeks data ──▶ Copying ── caught up ──▶ Complete ◀── caught up ── Resyncing
 //!   └────────── stores a first version ──────────▶    └── a resync leaves gaps ──▶
 //! ```
 //!
@@ -26,7 +26,7 @@ pub(crate) enum Completeness {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ReplicaEvent {
-    /// A peer has data, or may have some and is away.
+    /// A peer has data, or may have some and is away or unknown.
     MetData,
     StoredVersion,
     ResyncLeftGaps,

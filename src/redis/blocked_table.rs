@@ -97,6 +97,14 @@ impl BlockedTable {
         self.clients[&place].keys.iter().any(|key| self.next_in(key).any(|next| next == place))
     }
 
+    /// Whether one of a client's keys has items of its type, but other clients come first.
+    pub fn stands_behind(&self, place: u64) -> bool {
+        let client = &self.clients[&place];
+        let has_items =
+            |key| self.lines.get(key).is_some_and(|line| line.kind.is_some() && line.kind == client.kind);
+        client.keys.iter().any(has_items) && !self.has_turn(place)
+    }
+
     /// `CLIENT UNBLOCK`. Returns whether the client was waiting.
     pub fn unblock(&mut self, id: u64, is_error: bool) -> bool {
         let Some(client) = self.clients.values_mut().find(|client| client.id == id) else { return false };

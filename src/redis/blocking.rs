@@ -20,6 +20,10 @@ use crate::model::{Instant, Key, NamedRefusal};
 
 /// The first and the longest pause after this node has shown an item that the keeper lacks.
 const LAG_PAUSES: (Duration, Duration) = (Duration::from_millis(10), Duration::from_secs(1));
+/// Maximum time beyond its timeout for which a client waits for its turn, while those before it wait for the keeper.
+const TURN_WAIT_MAX: Duration = Duration::from_secs(30);
+const NO_TURN: &str =
+    "LOADING the key has items, but earlier clients have waited for its keeper for 30 s; nothing was changed";
 /// Pause after a key could not be read.
 const RETRY_PAUSE: Duration = Duration::from_millis(200);
 
@@ -67,13 +71,20 @@ impl BlockedCommand {
         };
         let left = blocked.timeout.map(|time| time.saturating_sub(store.uptime().since(began)));
         let (mut stop, mut timeout, mut pause) = (pin!(stop), pin!(sleep(left)), None);
+        let mut overdue_since = None;
         loop {
             tokio::select! {
                 biased;
                 () = &mut stop => return Ok(None),
                 error = store.closed() => return Err(error.into()),
                 () = job.rights.revoked() => {}
-                () = &mut timeout => return Ok(Some(RedisReply::NullArray)),
+                () = &mut timeout, if overdue_since.is_none() => {
+                    // No reply may call a key empty that has items.
+                    if !shared.blocked.lock().stands_behind(place) {
+                        return Ok(Some(RedisReply::NullArray));
+                    }
+                    overdue_since = Some(store.uptime());
+                }
                 () = wake.notified() => {}
                 () = sleep(pause) => {}
             }
@@ -86,12 +97,22 @@ impl BlockedCommand {
                 };
             }
             if !shared.blocked.lock().has_turn(place) {
-                pause = None;
+                pause = match overdue_since.map(|since| store.uptime().since(since)) {
+                    None => None,
+                    Some(_) if !shared.blocked.lock().stands_behind(place) => {
+                        return Ok(Some(RedisReply::NullArray));
+                    }
+                    Some(waited) if waited >= TURN_WAIT_MAX => return Err(NO_TURN.into()),
+                    Some(_) => Some(LAG_PAUSES.0),
+                };
                 continue;
             }
             let outcome = finish_try(shared, &job, try_here(shared, &job).await).await?;
             if outcome.effects.blocked.is_none() {
                 return Ok(Some(outcome.reply));
+            }
+            if overdue_since.is_some() {
+                return Ok(Some(RedisReply::NullArray));
             }
             let longer = pause.map_or(LAG_PAUSES.0, |pause| LAG_PAUSES.1.min(pause * 2));
             pause = (kind != Some(CollectionKind::Stream)).then_some(longer);

@@ -125,12 +125,8 @@ impl NodeProcess {
             tokens: tokens.clone(),
             spool_dir: config.data_dir.clone(),
         };
-        let api = ApiState::new(app, Some(peers.clone()));
-        let answers = api.keep_answers_in(&config.data_dir);
-        answers.map_err(|error| ServerError::start("read the files reknit.answers.* in data_dir", error))?;
+        let api = start_api(app, config, &peers)?;
         let store = api.store.clone();
-        expect_seeds(config, &store, &peers);
-        tokio::spawn(api::log_troubles(api.clone()));
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
         let host = HostFacts {
@@ -245,13 +241,15 @@ fn show_members(peers: &Peers, reader: SharedReader) {
     });
 }
 
-/// Lets clients wait until a seed node has answered, or all have failed.
-fn expect_seeds(config: &Config, store: &Store, peers: &Peers) {
-    let (mut seeds, peers) = (config.seed_nodes.clone(), peers.clone());
-    seeds.retain(|seed| *seed != config.advertise_address);
-    if !seeds.is_empty() {
-        store.expect_contact(move || seeds.iter().all(|seed| peers.leads_to_no_peer(seed)));
-    }
+/// The state of the API, with the tasks that it needs beside requests.
+fn start_api(app: App, config: &Config, peers: &Peers) -> Result<Arc<ApiState>, ServerError> {
+    let api = ApiState::new(app, Some(peers.clone()));
+    let answers = api.keep_answers_in(&config.data_dir);
+    answers.map_err(|error| ServerError::start("read the files reknit.answers.* in data_dir", error))?;
+    let peers = peers.clone();
+    api.store.expect_contact(config.seed_nodes.clone(), move |seed| peers.node_at(seed));
+    tokio::spawn(api::log_troubles(api.clone()));
+    Ok(api)
 }
 
 /// Limits the number of client connections according to the maximum number of open files. At the limit, the server

@@ -58,6 +58,11 @@ pub(crate) fn of(store: &(impl Read + ?Sized)) -> Result<Format, StorageError> {
     store.get(Table::Meta, ROW)?.map_or(Ok(Format::SECOND), |value| decode(&value))
 }
 
+/// Whether a store has the row of the format.
+pub(crate) fn is_named(store: &(impl Read + ?Sized)) -> Result<bool, StorageError> {
+    Ok(store.get(Table::Meta, ROW)?.is_some())
+}
+
 /// The format that a row names, if it is the row of the format.
 pub(super) fn in_row(table: Table, key: &[u8], value: &[u8]) -> Option<Result<Format, StorageError>> {
     (table == Table::Meta && key == ROW).then(|| decode(value))

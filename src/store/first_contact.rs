@@ -1,35 +1,47 @@
-//! The first contact of an empty node with its cluster. Until then, the node cannot know that it lacks data, and a write
-//! would keep it from copying that data first. So its clients wait.
+//! The first contact of an empty node with its cluster. Until then, the node must refuse most reads, and a write would keep it from
+//! copying the data first. So its clients wait for some seconds.
 
 use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use super::error::StoreError;
 use super::state::Store;
-use crate::model::{Member, MemberState, QuorumState};
+use crate::model::{Address, Mode, NodeId, Request, Status, TroubleKind};
 
-/// Maximum time for which an empty node waits for its cluster. It then works alone, like a site that is offline.
+/// Maximum time for which the clients of an empty node wait for its cluster.
 pub(super) const FIRST_CONTACT_TIME_MAX: Duration = Duration::from_secs(10);
-/// Interval between two looks at the node.
+/// Interval between two looks at the node while clients wait.
 const INTERVAL: Duration = Duration::from_millis(5);
+/// The same afterwards, while the node still seeks its cluster.
+const LATER_INTERVAL: Duration = Duration::from_millis(500);
 
 impl Store {
-    /// Makes [`Store::first_contact`] wait until this node has data, has begun to copy it, or has found that its peers
-    /// have none either. `are_seeds_away` tells whether each seed node has failed to answer.
-    pub(crate) fn expect_contact(&self, are_seeds_away: impl Fn() -> bool + Send + Sync + 'static) {
+    /// Makes [`Store::first_contact`] wait, and tells the node which nodes answer at its seed addresses. `node_at` knows that.
+    pub(crate) fn expect_contact(
+        &self,
+        mut seeds: Vec<Address>,
+        node_at: impl Fn(&Address) -> Option<NodeId> + Send + Sync + 'static,
+    ) {
+        if !self.is_filling().unwrap_or(false) {
+            return;
+        }
         self.0.expects_contact.store(true, Ordering::Release);
         let store = self.clone();
         self.0.tasks.spawn(Box::pin(async move {
-            let has_contact = async {
-                // Clients get the errors of the node themselves.
-                while !store.has_contact(&are_seeds_away).await.unwrap_or(true) {
-                    store.sleep(INTERVAL).await;
+            let began = store.uptime();
+            // Clients get the errors of the node themselves.
+            while let Ok(status) = store.report_seeds(&mut seeds, &node_at).await {
+                let has_waited = store.uptime().since(began) >= FIRST_CONTACT_TIME_MAX;
+                if has_waited || store.has_contact(&status).unwrap_or(true) {
+                    store.0.expects_contact.store(false, Ordering::Release);
                 }
-            };
-            tokio::select! {
-                biased;
-                () = has_contact => {}
-                () = store.sleep(FIRST_CONTACT_TIME_MAX) => {}
+                let is_seeking =
+                    status.troubles.iter().any(|trouble| trouble.kind == TroubleKind::UnmetCluster);
+                match (store.expects_contact(), is_seeking) {
+                    (true, _) => store.sleep(INTERVAL).await,
+                    (false, true) => store.sleep(LATER_INTERVAL).await,
+                    (false, false) => break,
+                }
             }
             store.0.expects_contact.store(false, Ordering::Release);
         }));
@@ -40,33 +52,31 @@ impl Store {
         self.0.expects_contact.load(Ordering::Acquire)
     }
 
-    /// Waits until this node knows whether it lacks the data of its cluster.
+    /// Waits until this node knows whether its cluster has data, or has tried long enough to find that out.
     pub(crate) async fn first_contact(&self) {
         while self.expects_contact() {
             self.sleep(INTERVAL).await;
         }
     }
 
-    async fn has_contact(&self, are_seeds_away: &impl Fn() -> bool) -> Result<bool, StoreError> {
-        let status = self.status().await?;
-        if status.dots_seen > 0
-            || status.refused.is_some()
-            || self.is_filling()?
-            || self.differing_settings()?.is_some()
-        {
-            return Ok(true);
+    /// Tells the node of the seed addresses that have answered, removes these, and returns its status.
+    async fn report_seeds(
+        &self,
+        seeds: &mut Vec<Address>,
+        node_at: &impl Fn(&Address) -> Option<NodeId>,
+    ) -> Result<Box<Status>, StoreError> {
+        for seed in std::mem::take(seeds) {
+            match node_at(&seed) {
+                Some(id) => drop(self.ask(Request::SeedFound { seed, id }, Duration::ZERO).await?),
+                None => seeds.push(seed),
+            }
         }
-        let members = self.member_table().await?;
-        let others = members.iter().map(|view| &view.member).filter(|member| member.id != status.me.id);
-        let alive: Vec<&Member> = others.filter(|member| member.state == MemberState::Alive).collect();
-        if alive.is_empty() {
-            return Ok(are_seeds_away());
-        }
-        // A digest that differs would have begun the copy. A peer outside the quorum may be new itself.
-        let is_compared = |member: &&Member| {
-            status.peers.iter().any(|peer| peer.id == member.id && peer.seen_hash.is_some())
-        };
-        let mut counted = alive.iter().filter(|member| matches!(member.quorum, QuorumState::Counted(_)));
-        Ok(counted.any(is_compared) || alive.iter().all(is_compared))
+        self.status().await
+    }
+
+    fn has_contact(&self, status: &Status) -> Result<bool, StoreError> {
+        let has_met_data = status.dots_seen > 0 || status.me.mode == Mode::Syncing;
+        let is_refused = status.refused.is_some() || self.differing_settings()?.is_some();
+        Ok(has_met_data || is_refused || status.is_caught_up || !self.is_filling()?)
     }
 }

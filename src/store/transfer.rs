@@ -83,6 +83,10 @@ impl Store {
         begin: impl FnOnce(BackupHead),
         out: &mut impl Write,
     ) -> Result<std::io::Result<()>, StoreError> {
+        // An unfinished copy would replace a good backup.
+        if request.partitions.is_none() && self.snapshot(|disk| rows::is_filling(disk))? {
+            return Err(StoreError::filling());
+        }
         let write = |disk: &dyn Read, out: &mut dyn Write| match &request.partitions {
             Some(partitions) => backup::write_partitions(disk, partitions, out),
             None => backup::write(disk, out),

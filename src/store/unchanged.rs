@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use super::read::QuorumRead;
 use super::state::Store;
-use crate::model::{Ack, Key, Member, MemberState, Mode, PartitionId, ReplicaState, Version};
+use crate::model::{Ack, Key, Member, MemberState, Mode, PartitionId, QuorumState, ReplicaState, Version};
 
 /// Maximum time for which a write waits to learn that it is needless.
 const COMPARISON_TIME_MAX: Duration = Duration::from_millis(500);
@@ -40,6 +40,12 @@ impl Store {
         let sound = (MemberState::Alive, Mode::Normal, members().next()?.policies);
         if members().any(|member| (member.state, member.mode, member.policies) != sound) {
             return None;
+        }
+        // A majority would wait while a new single node listens for members.
+        if matches!(&table[..], [only] if only.member.quorum == QuorumState::Outside)
+            && !self.is_filling().ok()?
+        {
+            return Some(Ack::Local);
         }
         let partition = self.partition_of(key);
         let copies = members().filter(|member| self.holds(member, partition)).count();

@@ -78,14 +78,10 @@ fn a_node_that_is_still_copying_answers_alike_in_all_protocols() {
         let mut cluster = filled(&[("throttle_delay_ms", "1000")]);
         cluster.settings.bootstrap_window = window;
         let node = cluster.add_node();
-        let has_begun = async || {
-            // The mode is also normal before the copy, so it is read second.
-            let is_filling = cluster.store(node).is_filling().unwrap();
-            let takes_writes =
-                cluster.store(node).status().await.unwrap().me.mode == crate::model::Mode::Normal;
-            is_filling && takes_writes == (column == 2)
-        };
-        cluster.run(async { while !has_begun().await {} });
+        // The mode is also normal while the node seeks its cluster.
+        for mode in &[crate::model::Mode::Syncing, crate::model::Mode::Normal][..column] {
+            cluster.run(async { while cluster.store(node).status().await.unwrap().me.mode != *mode {} });
+        }
         check_table(&cluster, node, column);
         assert!(cluster.store(node).is_filling().unwrap(), "the copy has ended too early");
     }

@@ -177,9 +177,13 @@ fn the_first_clients_of_a_new_node_get_all_that_the_highest_level_offers() {
         let (lines, replies) = cases[seed as usize];
         let mut cluster = TestCluster::new(seed, 1, &config(&[("placement", placement)]));
         let (first, second) = (cluster.add_node(), cluster.add_node());
-        assert!(cluster.store(first).has_low_level());
+        assert!(!cluster.store(first).has_low_level());
 
         let (increment, answer) = cluster.run(async {
+            for node in [first, second] {
+                cluster.store(node).expect_contact(Vec::new(), |_| None);
+                cluster.store(node).first_contact().await;
+            }
             tokio::join!(biased; cluster.store(first).increment("n", 1), ask_store(cluster.store(second), lines))
         });
 
@@ -188,16 +192,16 @@ fn the_first_clients_of_a_new_node_get_all_that_the_highest_level_offers() {
 }
 
 #[test]
-fn a_node_that_meets_none_of_its_seeds_waits_for_the_level_only_in_its_first_seconds() {
+fn a_node_that_meets_none_of_its_seeds_takes_each_plain_write_and_calls_nothing_absent() {
     let mut cluster = TestCluster::new(1, 1, &config(&[]));
     let node = cluster.add_node();
     cluster.partition([node]);
-    let waits = [(); 2].map(|()| {
-        let began = cluster.executor.now().mono;
-        assert!(ask(&cluster, node, "INCR n").contains("needs cluster level 3"));
-        cluster.executor.now().mono.since(began).as_secs()
-    });
-    assert_eq!(waits, [10, 0]);
+
+    assert_eq!(ask(&cluster, node, "SET k v | HSET h f v | RPUSH l v | GET k"), "+OK :1 :1 $1 v");
+    for command in ["GET other", "SET other v NX", "INCR n", "HGETALL h"] {
+        let answer = ask(&cluster, node, command);
+        assert!(answer.starts_with("-LOADING"), "{command}: {answer}");
+    }
 }
 
 #[test]

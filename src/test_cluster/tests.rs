@@ -241,7 +241,7 @@ fn the_clients_of_a_new_node_wait_for_its_first_contact_but_not_for_ever() {
         let node = cluster.add_node();
         cluster.partition([node]);
         let store = cluster.store(node);
-        store.expect_contact(|| false);
+        store.expect_contact(Vec::new(), |_| None);
         cluster.advance(Duration::from_secs(2));
         assert!(store.expects_contact());
 
@@ -249,9 +249,9 @@ fn the_clients_of_a_new_node_wait_for_its_first_contact_but_not_for_ever() {
             cluster.heal();
         }
         cluster.advance(Duration::from_secs(7));
-        assert_eq!(store.expects_contact(), !is_healed);
-        cluster.run(store.first_contact());
-        assert_eq!(cluster.run(store.get("k")).unwrap().is_some(), has_data && is_healed);
+        assert!(!store.expects_contact());
+        let found = cluster.run(store.get("k")).map(|value| value.is_some()).map_err(|error| error.kind());
+        assert_eq!(found, if is_healed { Ok(has_data) } else { Err(StoreErrorKind::Unavailable) });
     }
 }
 

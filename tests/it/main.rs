@@ -14,6 +14,7 @@ mod conflict;
 mod damage;
 mod embedding;
 mod examples;
+mod founding;
 mod golden;
 mod hostile;
 mod import;

@@ -8,7 +8,9 @@ use crate::{Address, NodeId};
 pub const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// The first wait after a failed attempt.
 pub const BACKOFF_MIN: Duration = Duration::from_millis(250);
-/// The longest wait after a failed attempt, and the wait after a refusal.
+/// The longest wait after an attempt without an answer. A node that starts with a new disk hears of its cluster that soon.
+const SILENCE_BACKOFF_MAX: Duration = Duration::from_secs(1);
+/// The wait after a refusal.
 pub const BACKOFF_MAX: Duration = Duration::from_secs(5);
 /// Two connections between the same nodes count as simultaneous if they start within this time: three of the longest round trips.
 pub const DUPLICATE_WINDOW: Duration = Duration::from_secs(15);
@@ -21,7 +23,7 @@ pub fn authentication_max(round_trip: Duration) -> Duration {
 
 /// The wait that follows this one.
 pub fn next_backoff(backoff: Duration) -> Duration {
-    (backoff * 2).clamp(BACKOFF_MIN, BACKOFF_MAX)
+    (backoff * 2).clamp(BACKOFF_MIN, SILENCE_BACKOFF_MAX)
 }
 
 /// Whether a connection of this age stays when a second one to the same process opens. `by_lower` says of both whether the

@@ -175,9 +175,10 @@ impl Peers {
         self.shared.registry().unreachable(Instant::now())
     }
 
-    /// Whether the last attempt to connect to an address failed, or led to this node itself.
-    pub(crate) fn leads_to_no_peer(&self, address: &Address) -> bool {
-        self.shared.registry().leads_to_no_peer(address)
+    /// The node that an address leads to: a connected peer, or this node itself.
+    pub(crate) fn node_at(&self, address: &Address) -> Option<NodeId> {
+        let is_own = self.shared.registry().is_own(address);
+        if is_own { Some(self.shared.me.id.clone()) } else { self.peer_at(address) }
     }
 
     /// The peer that an address leads to, if it is connected.

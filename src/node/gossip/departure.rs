@@ -1,9 +1,10 @@
 //! A departure ends a replica: its node leaves the cluster, or [hands off](crate::protocol::replication::handoff) its partition.
 //!
-//! A node leaves its cluster only after a member that stays has confirmed that it has the node's data.
+//! A node leaves its cluster only after more than half of the members that stay have confirmed that they have its data. Each later
+//! majority then has a member with that data, so a majority read still finds every write that a majority has acknowledged.
 //!
 //! The node asks with a random number, and a node that is leaving itself does not repeat that number. A member that confirms can
-//! therefore only begin to leave later, and then needs a confirmation for this data, too. So the data survives any number of
+//! therefore only begin to leave later, and then needs confirmations for this data, too. So the data survives any number of
 //! departures at the same moment.
 
 use std::collections::BTreeSet;
@@ -17,7 +18,7 @@ use crate::node::{Level, Node};
 use crate::protocol::questions::{self, OpenQuestion};
 use crate::storage::{Storage, StorageError};
 
-/// Maximum time that a leaving node waits for another member to have all of its data.
+/// Maximum time that a leaving node waits for a majority to have all of its data.
 pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
 /// Pause before a node that still owes the answer to a call looks again.
 const ANSWER_PAUSE: Duration = Duration::from_millis(10);
@@ -26,14 +27,38 @@ const ANSWER_PAUSE: Duration = Duration::from_millis(10);
 #[derive(Debug)]
 pub(super) struct Leaving {
     asked_by: Vec<RequestId>,
-    /// Whether the node leaves even if no other member has all of its data.
+    /// Whether the node leaves even if no majority has all of its data.
     is_forced: bool,
+    began: Instant,
     at_latest: Instant,
     /// The mode to restore if the node stays.
     before: Mode,
     /// The number of the question, and the dots that the node had seen when it first asked. Later dots come from other nodes.
     question: Option<(u64, DotSet)>,
     rounds: OpenQuestion,
+}
+
+/// The answers of the members that stay, including those that are down.
+#[derive(Clone, Copy, Debug)]
+struct DepartureAnswers {
+    confirmed: usize,
+    staying: usize,
+}
+
+impl DepartureAnswers {
+    fn are_enough(self) -> bool {
+        self.confirmed * 2 > self.staying
+    }
+
+    fn text(self) -> String {
+        let DepartureAnswers { confirmed, staying } = self;
+        match confirmed {
+            0 => "no other member has confirmed all of this node's data".to_owned(),
+            _ => format!(
+                "only {confirmed} of the {staying} members that stay have confirmed all of this node's data"
+            ),
+        }
+    }
 }
 
 impl<S: Storage> Node<S> {
@@ -55,7 +80,7 @@ impl<S: Storage> Node<S> {
         self.replication.read_log_for(self.cx.now, from, question);
     }
 
-    /// Refuses further writes, and leaves once another member has all of this node's data.
+    /// Refuses further writes, and leaves once a majority has all of this node's data.
     pub(in crate::node) fn begin_leaving(&mut self, id: RequestId, force: bool) {
         let (now, before) = (self.cx.now, self.cx.membership.me().mode);
         if before != Mode::Draining {
@@ -64,6 +89,7 @@ impl<S: Storage> Node<S> {
         let leaving = self.gossip.leaving.get_or_insert_with(|| Leaving {
             asked_by: Vec::new(),
             is_forced: false,
+            began: now.mono,
             at_latest: questions::deadline(now.mono, &self.cx.out.links, LEAVE_PATIENCE),
             before,
             question: None,
@@ -81,6 +107,7 @@ impl<S: Storage> Node<S> {
         }
         let is_compared = !self.awaits_last_comparison();
         if self.has_handed_off(is_compared) || self.may_leave(is_compared) {
+            self.give_up_age()?;
             self.cx.membership.leave(self.cx.now, &mut self.cx.out);
             for id in self.gossip.leaving.take().into_iter().flat_map(|leaving| leaving.asked_by) {
                 self.cx.out.reply(id, Reply::Done);
@@ -115,16 +142,17 @@ impl<S: Storage> Node<S> {
             self.gossip.leaving = Some(leaving);
             return false;
         }
+        let confirmations = self.ask_for_confirmations(&mut leaving);
         let objection = if self.cx.membership.count() == 1 {
             let keys = self.cx.replica.chunks().root().keys + self.collections.index().count();
             (keys > 0).then(|| format!("this node is the only member, and no other node has its {keys} keys"))
-        } else if self.is_confirmed(&mut leaving) && is_compared {
+        } else if confirmations.are_enough() && is_compared {
             None
         } else if self.cx.now.mono < leaving.at_latest {
             self.gossip.leaving = Some(leaving);
             return false;
         } else {
-            Some("no other member has confirmed all of this node's data".to_owned())
+            Some(confirmations.text())
         };
         match objection {
             Some(text) if !leaving.is_forced => {
@@ -138,36 +166,45 @@ impl<S: Storage> Node<S> {
         true
     }
 
-    /// Whether a member that stays has confirmed the data. Asks all of them again if it is time for that.
-    fn is_confirmed(&mut self, leaving: &mut Leaving) -> bool {
-        let (is_removing, cx) = (self.is_removing(), &mut self.cx);
-        // A node of an earlier release answers although it leaves, so its record counts, too.
-        let stays = |peer: &NodeId| cx.membership.member(peer).is_some_and(|it| it.mode != Mode::Draining);
-        let staying: Vec<NodeId> = cx.membership.data_peers().into_iter().filter(stays).collect();
-        let (now, pause) = (cx.now.mono, cx.membership.timing().probe_interval);
-        let round = leaving
-            .rounds
-            .is_due(now)
-            .then(|| leaving.rounds.round(now, &cx.out.links, staying.clone(), pause));
+    /// Counts the members that stay and have confirmed the data. Asks the others again if it is time for that.
+    fn ask_for_confirmations(&mut self, leaving: &mut Leaving) -> DepartureAnswers {
+        let is_removing = self.is_removing();
+        let cx = &mut self.cx;
+        let is_draining =
+            |peer: &NodeId| cx.membership.member(peer).is_some_and(|it| it.mode == Mode::Draining);
+        // A member that has only been stopped shows the same mode, but answers no more.
+        let is_leaving =
+            |peer: &NodeId| is_draining(peer) && self.handshakes.has_told_since(peer, leaving.began);
+        let staying = Vec::from_iter(cx.membership.counted().into_iter().filter(|peer| !is_leaving(peer)));
+        let running = Vec::from_iter(staying.iter().filter(|peer| !is_draining(peer)).cloned());
+        let mut confirmations = DepartureAnswers { confirmed: 0, staying: staying.len() };
+        let now = cx.now.mono;
+        let pause = cx.membership.timing().probe_interval;
+        let peers = cx.membership.data_peers();
+        let round =
+            leaving.rounds.is_due(now).then(|| leaving.rounds.round(now, &cx.out.links, peers, pause));
         if self.deletes.resync().is_running() || is_removing {
             // A resync removes dots, and gives new ones to versions that only this node has. A removal still issues some.
             leaving.question = None;
-            return false;
+            return confirmations;
         }
         let (question, dots) =
             leaving.question.get_or_insert_with(|| (cx.rng.next_u64().max(1), cx.replica.seen().clone()));
-        if staying.iter().any(|peer| self.handshakes.has_confirmed(peer, *question, dots)) {
-            return true;
+        let confirmed = Vec::from_iter(
+            running.iter().filter(|peer| self.handshakes.has_confirmed(peer, *question, dots)),
+        );
+        confirmations.confirmed = confirmed.len();
+        if !confirmations.are_enough() {
+            for peer in round.iter().flatten().filter(|peer| !confirmed.contains(peer)) {
+                self.handshakes.question_state(cx, peer, *question);
+            }
         }
-        for peer in round.iter().flatten() {
-            self.handshakes.question_state(cx, peer, *question);
-        }
-        false
+        confirmations
     }
 
-    /// Cancels the departure, because data that only this node has would be lost.
+    /// Cancels the departure, because data would be lost, or hidden from a majority.
     fn cancel_leaving(&mut self, leaving: Leaving, why: &str) {
-        let text = format!("{why}, so it stays; bring back a member or use force");
+        let text = format!("{why}, so it stays; start or remove the members that are down, or use force");
         self.cx.out.event(Level::Warn, "leave-unconfirmed", text.clone());
         self.cx.membership.update_me(self.cx.now, |me| me.mode = leaving.before);
         self.announce_mode();

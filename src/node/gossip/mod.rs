@@ -4,11 +4,12 @@ mod age;
 mod departure;
 pub(super) mod identity;
 mod level;
+mod listening;
 
 pub use self::departure::LEAVE_PATIENCE;
 use self::departure::Leaving;
 use crate::model::notice::Notice;
-use crate::model::{Member, NodeId, Now, Reply, RequestId, Timing};
+use crate::model::{Member, NodeId, Now, Reply, Request, RequestId, Timing, WallTime};
 use crate::node::{Node, is_due};
 use crate::protocol::Message;
 use crate::protocol::broadcast::Broadcasts;
@@ -29,8 +30,12 @@ pub(super) struct GossipPart {
     format: Format,
     have_partitions_data: bool,
     age: Option<AuthorAge>,
+    /// Set in the replica of a partition.
+    age_of_host: Option<WallTime>,
     broadcasts: Broadcasts,
     quorum_join: QuorumJoin,
+    /// The requests that wait while the node listens.
+    held: Vec<(RequestId, Request)>,
     leaving: Option<Leaving>,
     handoff: Handoff,
 }
@@ -47,10 +52,12 @@ impl GossipPart {
         GossipPart {
             saved,
             age,
+            age_of_host: None,
             format,
             have_partitions_data: false,
             broadcasts,
             quorum_join: QuorumJoin::new(now, timing),
+            held: Vec::new(),
             leaving,
             handoff,
         }
@@ -129,6 +136,9 @@ impl<S: Storage> Node<S> {
     }
 
     pub(super) fn join_quorum(&mut self) {
+        if !self.settings.is_partition {
+            self.gossip.quorum_join.set_may_found(!self.is_listening());
+        }
         self.gossip.quorum_join.look(&mut self.cx, &mut self.handshakes);
     }
 

@@ -38,8 +38,10 @@ impl<S: Storage> Node<S> {
     pub(in crate::node) fn follow_burden(&mut self) {
         let (me, links, peers) = (self.cx.membership.me(), self.links(), self.cx.membership.counted());
         let relayed = peers.iter().filter(|peer| links.is_far(peer) && !links.was_neighbour(peer)).count();
+        // Nodes that found a cluster together are equals, whichever ends its search first.
+        let is_copy = self.state().may_lack_keys() && !self.seeks_cluster();
         let burdens = [
-            (me.mode != Mode::Normal || self.state().may_lack_keys(), Burden::Unfit),
+            (me.mode != Mode::Normal || is_copy, Burden::Unfit),
             (self.settings.linking == Linking::Metered, Burden::Metered),
             (!can_be_dialled(&me.address), Burden::NoAddress),
             (2 * relayed >= peers.len().max(1), Burden::BehindHub),

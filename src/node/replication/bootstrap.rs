@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use super::catch_up_rules::{self, CopyFacts, ReadLogs, ReadyFacts};
+use super::catch_up_rules::{self, CopyFacts, OwnCopy, ReadLogs, ReadyFacts};
 use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState};
 use crate::node::Node;
 use crate::node::timers::NodeTimer;
@@ -26,6 +26,8 @@ pub(super) struct CatchUp {
     /// `None` once the copy has stalled.
     stalls_at: Option<Instant>,
     takes_writes: bool,
+    /// Whether it has had reason to expect data. A new node first only looks for its cluster, and takes writes meanwhile.
+    has_met_data: bool,
 }
 
 /// The role of a partition's replica that does not serve, while a holder is away.
@@ -49,12 +51,21 @@ impl<S: Storage> Node<S> {
         }
         if self.cx.replica.state().may_lack_keys() {
             let is_new = self.replication.catch_up.is_none();
-            let mut work = self.replication.catch_up.take().unwrap_or_else(|| self.begin_catch_up());
+            let mut work = self
+                .replication
+                .catch_up
+                .take()
+                .unwrap_or_else(|| self.begin_catch_up(!self.seeks_cluster()));
             self.follow_copy(&mut work);
             match self.has_caught_up(&mut work) {
                 true => {
                     self.trust_rows()?;
-                    self.end_catch_up();
+                    self.end_catch_up(&work);
+                }
+                // A node that has taken writes during its search goes on taking them while it copies.
+                false if !work.has_met_data && self.has_data() && !self.seeks_cluster() => {
+                    self.replication.catch_up =
+                        Some(CatchUp { takes_writes: true, ..self.begin_catch_up(true) });
                 }
                 false => self.replication.catch_up = Some(work),
             }
@@ -63,8 +74,28 @@ impl<S: Storage> Node<S> {
                 self.save_dots()?;
             }
         }
+        self.cx.membership.set_seeking(self.seeks_cluster());
         self.announce_mode();
         Ok(())
+    }
+
+    /// Makes an empty node a copy if it may belong to a cluster that it has never met.
+    pub(in crate::node) fn seek_cluster_if_new(&mut self) -> Result<(), StorageError> {
+        let is_new = self.state() == Completeness::Empty && !self.cx.membership.knows_quorum();
+        if is_new && self.settings.may_have_cluster() {
+            self.cx.replica.on_event(ReplicaEvent::MetData);
+            self.follow_state()?;
+            // Clients read the state from a snapshot, even before the first turn.
+            self.cx.store.persist()?;
+        }
+        Ok(())
+    }
+
+    /// Whether this node is a copy that has met no member of a quorum.
+    pub(crate) fn seeks_cluster(&self) -> bool {
+        self.settings.may_have_cluster()
+            && self.state() == Completeness::Copying
+            && !self.cx.membership.knows_quorum()
     }
 
     /// The state of the replica. It serves clients once its copies count for majorities, because it then has everything that a
@@ -111,7 +142,15 @@ impl<S: Storage> Node<S> {
     pub(in crate::node) fn testify(&mut self) {
         if self.cluster_level().has(Feature::Testimony) {
             let is_outside = !matches!(self.cx.membership.me().quorum, QuorumState::Counted(_));
-            let (state, is_damaged) = (self.cx.replica.state(), !self.cx.replica.damaged().is_empty());
+            let is_damaged = !self.cx.replica.damaged().is_empty();
+            // Nodes that found a cluster together each wait for this word of all others.
+            let expects_no_more =
+                self.seeks_cluster() && self.cx.membership.has_asked_seeds(self.cx.now.mono);
+            let state = match (expects_no_more, self.has_data()) {
+                (false, _) => self.cx.replica.state(),
+                (true, false) => Completeness::Empty,
+                (true, true) => Completeness::Complete,
+            };
             self.cx.out.testimony = Testimony { state, is_outside, is_damaged }.bits();
         }
     }
@@ -122,12 +161,19 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         self.cx.replica.on_event(ReplicaEvent::MetData);
+        let has_begun = self.replication.catch_up.as_ref().is_some_and(|work| work.has_met_data);
+        if self.state() == Completeness::Copying && !has_begun {
+            self.replication.catch_up = Some(self.begin_catch_up(true));
+            // The gate reads the state from the store.
+            self.save_dots()?;
+        }
         self.follow_state()
     }
 
-    fn begin_catch_up(&mut self) -> CatchUp {
+    fn begin_catch_up(&mut self, has_met_data: bool) -> CatchUp {
         debug_assert!(self.state().may_lack_keys(), "a complete replica begins to copy");
-        let (now, is_copy) = (self.cx.now, self.cx.replica.state() == Completeness::Copying);
+        let now = self.cx.now;
+        let is_copy = has_met_data && self.cx.replica.state() == Completeness::Copying;
         if is_copy {
             let window = u64::try_from(self.settings.bootstrap_window.as_millis()).unwrap_or(u64::MAX);
             let since = if window == 0 { 0 } else { now.wall.0.saturating_sub(window) };
@@ -139,12 +185,12 @@ impl<S: Storage> Node<S> {
         self.replication.pulls.read_anew();
         let (progress, stalls_at) = (self.replication.pulls.progress(), Some(now.mono + STALL_MAX));
         self.timers[NodeTimer::CatchUp] = Some(now.mono);
-        CatchUp { sources: Vec::new(), progress, stalls_at, takes_writes: !is_copy }
+        CatchUp { sources: Vec::new(), progress, stalls_at, takes_writes: !is_copy, has_met_data }
     }
 
     /// Lets a copying node take writes as soon as it may.
     fn follow_copy(&mut self, work: &mut CatchUp) {
-        if self.cx.replica.state() != Completeness::Copying {
+        if self.cx.replica.state() != Completeness::Copying || !work.has_met_data {
             return;
         }
         let before = std::mem::replace(&mut work.progress, self.replication.pulls.progress());
@@ -203,7 +249,26 @@ impl<S: Storage> Node<S> {
     /// Whether a member of the quorum is reachable. Other members may be unfinished copies, too.
     fn reaches_source(&self) -> bool {
         let counted = self.counted_peers();
-        self.cx.membership.reachable().iter().any(|peer| counted.is_empty() || counted.contains(peer))
+        let is_source = |peer: &NodeId| counted.is_empty() || counted.contains(peer);
+        !self.awaits_seeds() && self.cx.membership.reachable().iter().any(is_source)
+    }
+
+    /// Whether this node seeks its cluster, and it or a member has seed nodes that may know more.
+    fn awaits_seeds(&self) -> bool {
+        let pulls = &self.replication.pulls;
+        let is_seeking =
+            |peer: &NodeId| pulls.end_of_log(peer).is_some_and(|told| told.state.may_lack_keys());
+        self.seeks_cluster()
+            && (!self.cx.membership.has_asked_seeds(self.cx.now.mono)
+                || self.cx.membership.counted().iter().any(is_seeking))
+    }
+
+    /// Whether this copy cannot read the log of a member of the quorum, because that has other rules.
+    fn is_barred_from_quorum(&self) -> bool {
+        let is_apart = |peer: &NodeId| !self.cx.membership.takes_data_from(peer);
+        !self.settings.is_partition
+            && self.state() == Completeness::Copying
+            && self.counted_peers().iter().any(is_apart)
     }
 
     /// Whether this replica may lack keys, and has no peer that could answer in its place.
@@ -223,7 +288,8 @@ impl<S: Storage> Node<S> {
         let has_sufficient_log = peers.iter().any(|peer| {
             let is_reference = self.deletes.resync().reference.as_ref() == Some(peer);
             let told = self.replication.pulls.end_of_log(peer);
-            told.is_some_and(|told| catch_up_rules::log_suffices(told, self.cx.replica.state(), is_reference))
+            let own = OwnCopy { state: self.cx.replica.state(), has_met_data: work.has_met_data };
+            told.is_some_and(|told| catch_up_rules::log_suffices(told, own, is_reference))
         });
         if is_resync_running {
             self.replication.pulls.read_anew();
@@ -233,30 +299,35 @@ impl<S: Storage> Node<S> {
         catch_up_rules::has_caught_up(ReadLogs {
             is_resync_running,
             has_sufficient_log,
-            knows_sources: sources.is_some(),
+            knows_sources: sources.is_some() && !self.awaits_seeds() && !self.is_barred_from_quorum(),
             has_all_logs: peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some()),
         })
     }
 
     fn ask_for_logs(&mut self, work: &mut CatchUp, peers: &[NodeId], is_due: bool) {
         let current: Vec<_> = peers.iter().map(|peer| (peer.clone(), self.handshakes.number(peer))).collect();
-        if current != work.sources {
+        let has_changed = current != work.sources;
+        if has_changed {
             work.sources = current;
             self.replication.pulls.read_anew();
         }
-        if is_due {
+        // The clients of a new node wait for this.
+        if is_due || has_changed && !work.has_met_data {
             let counted = self.counted_peers();
+            let awaits_others = self.seeks_cluster() && self.cx.membership.has_asked_seeds(self.cx.now.mono);
             for peer in peers.iter().filter(|peer| self.handshakes.is_open(peer)) {
-                if self.replication.pulls.end_of_log(peer).is_none() || counted.contains(peer) {
+                let told = self.replication.pulls.end_of_log(peer);
+                let is_open = told.is_none_or(|told| awaits_others && told.state.may_lack_keys());
+                if is_open || counted.contains(peer) {
                     self.replication.pulls.read_log(self.cx.now, peer);
                 }
             }
         }
     }
 
-    fn end_catch_up(&mut self) {
+    fn end_catch_up(&mut self, work: &CatchUp) {
         self.timers[NodeTimer::CatchUp] = None;
-        if self.cx.replica.state() == Completeness::Copying {
+        if self.cx.replica.state() == Completeness::Copying && work.has_met_data {
             let text =
                 format!("received {} entries; accepting writes", self.replication.pulls.progress().moved);
             self.cx.out.event(Level::Info, "bootstrap-finished", text);
@@ -314,6 +385,13 @@ impl<S: Storage> Node<S> {
         }
         let pulls = &self.replication.pulls;
         catch_up_rules::is_ready(match &self.replication.catch_up {
+            Some(work) if self.cx.replica.state() == Completeness::Copying && !work.has_met_data => {
+                ReadyFacts::Seeking {
+                    age,
+                    listening_time: membership.listening_time(),
+                    has_peers: membership.count() > 1,
+                }
+            }
             Some(work) if self.cx.replica.state() == Completeness::Copying => ReadyFacts::Copying {
                 has_stalled: work.stalls_at.is_none(),
                 has_all_logs: peers.iter().all(|peer| pulls.end_of_log(peer).is_some()),

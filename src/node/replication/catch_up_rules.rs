@@ -1,5 +1,7 @@
 //! When does a copy take writes, when has it caught up, and when is its node ready?
 
+use std::time::Duration;
+
 use crate::protocol::completeness::{Completeness, Testimony};
 
 /// The progress of a replica that began empty.
@@ -30,12 +32,22 @@ pub(super) fn takes_writes(copy: CopyFacts) -> bool {
     copy.took_writes || copy.has_recent || copy.equals_source || is_cut_off
 }
 
+/// A replica that may lack keys.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct OwnCopy {
+    pub state: Completeness,
+    /// Without this, it is a new node that only looks for its cluster.
+    pub has_met_data: bool,
+}
+
 /// Whether the whole log of one peer has all that this replica lacks. `is_reference`: this replica has resynced from it.
-pub(super) fn log_suffices(told: Testimony, own: Completeness, is_reference: bool) -> bool {
-    // A peer vouches if it has all keys, and belongs to the quorum.
+pub(super) fn log_suffices(told: Testimony, own: OwnCopy, is_reference: bool) -> bool {
+    // A peer vouches if it has all keys, and belongs to the quorum. In a cluster without data, such a peer is empty.
+    let is_cluster_empty = told.state == Completeness::Empty && !told.is_outside && !own.has_met_data;
     // Two sides may have resynced from each other. Each has what the other has removed, and neither vouches.
-    let is_mutual = is_reference && told.state == Completeness::Resyncing && own == Completeness::Resyncing;
-    told.vouches() || is_mutual
+    let is_mutual =
+        is_reference && told.state == Completeness::Resyncing && own.state == Completeness::Resyncing;
+    told.vouches() || is_cluster_empty || is_mutual
 }
 
 /// The logs that a replica has read to their ends.
@@ -62,6 +74,12 @@ pub(super) fn has_caught_up(read: ReadLogs) -> bool {
 /// A node after its start, beside the peers that it waits for.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum ReadyFacts {
+    /// It is new, and has met no data.
+    Seeking {
+        age: Duration,
+        listening_time: Duration,
+        has_peers: bool,
+    },
     Copying {
         has_stalled: bool,
         has_all_logs: bool,
@@ -80,6 +98,10 @@ pub(super) enum ReadyFacts {
 /// A node is ready when it has the data of its peers, or when waiting has not helped. A balancer must not shun it for ever.
 pub(super) fn is_ready(node: ReadyFacts) -> bool {
     match node {
+        // A peer that has started a little later is still listening.
+        ReadyFacts::Seeking { age, listening_time, has_peers } => {
+            age >= listening_time * if has_peers { 2 } else { 1 }
+        }
         ReadyFacts::Copying { has_stalled, has_all_logs } => has_all_logs || has_stalled,
         ReadyFacts::Returning { was_level, is_early, knows_members, has_waited } => {
             // A node that knows nobody yet is level with all that it knows.
@@ -120,12 +142,23 @@ mod tests {
             (Complete, false, Copying, false, true),
             (Complete, true, Copying, false, false),
             (Copying, false, Copying, false, false),
+            (Empty, false, Copying, false, false),
             (Resyncing, false, Resyncing, true, true),
             (Resyncing, false, Resyncing, false, false),
             (Resyncing, false, Copying, true, false),
         ] {
             let told = Testimony { state, is_outside, is_damaged: false };
+            let own = OwnCopy { state: own, has_met_data: true };
             assert_eq!(log_suffices(told, own, is_reference), expected, "{told:?} at {own:?}");
+        }
+    }
+
+    #[test]
+    fn a_new_node_takes_the_word_of_an_empty_member_of_the_quorum() {
+        let new = OwnCopy { state: Completeness::Copying, has_met_data: false };
+        for is_outside in [false, true] {
+            let told = Testimony { state: Completeness::Empty, is_outside, is_damaged: false };
+            assert_eq!(log_suffices(told, new, false), !is_outside);
         }
     }
 
@@ -151,7 +184,16 @@ mod tests {
             knows_members,
             has_waited,
         };
+        let seeking = |age, has_peers| ReadyFacts::Seeking {
+            age: Duration::from_secs(age),
+            listening_time: Duration::from_secs(3),
+            has_peers,
+        };
         for (node, expected) in [
+            (seeking(2, false), false),
+            (seeking(3, false), true),
+            (seeking(3, true), false),
+            (seeking(6, true), true),
             (ReadyFacts::Copying { has_stalled: false, has_all_logs: false }, false),
             (ReadyFacts::Copying { has_stalled: true, has_all_logs: false }, true),
             (ReadyFacts::Copying { has_stalled: false, has_all_logs: true }, true),

@@ -1,4 +1,4 @@
-//! Downtime: counts how long members are down, and forgets those that exceed `forget_after`.
+//! Downtime: counts how long members are down, and forgets those that exceed `forget_after`, if that is set.
 //!
 //! A node counts this time only while it sees a majority, because it could itself be cut off. The time is part of the
 //! member's record. Nodes keep the greatest value that they receive, and the member resets it when it returns. The
@@ -46,7 +46,7 @@ impl Downtime {
 }
 
 fn step(timing: &Timing) -> Duration {
-    (timing.forget_after / STEPS).clamp(Duration::from_millis(1), STEP_MAX)
+    timing.forget_after.map_or(STEP_MAX, |time| (time / STEPS).clamp(Duration::from_millis(1), STEP_MAX))
 }
 
 impl Membership {
@@ -57,7 +57,7 @@ impl Membership {
 
     /// Number of dead members that do not count for the majority.
     fn short_lived(&self, now: Now) -> usize {
-        let forget_after = self.timing.forget_after;
+        let Some(forget_after) = self.timing.forget_after else { return 0 };
         let age = |member: &Member| Duration::from_millis(now.wall.0.saturating_sub(member.joined.0));
         let alive = self.peers.values().map(|peer| &peer.member).filter(|it| it.state == MemberState::Alive);
         let oldest = alive.chain([&self.me]).map(age).max().unwrap_or_default();
@@ -100,7 +100,8 @@ impl Membership {
         let has_majority = self.sees_majority(now);
         for id in down {
             let member = &self.peers[&id].member;
-            let is_over = Duration::from_millis(member.down_ms) >= self.timing.forget_after;
+            let is_over =
+                self.timing.forget_after.is_some_and(|time| Duration::from_millis(member.down_ms) >= time);
             // Only an operator gives up the last copy of a partition.
             let is_over = is_over && self.loss_without(member).is_none();
             if has_majority && is_over {

@@ -93,6 +93,11 @@ impl Joining {
         self.next = self.next.map(|next| next.max(now));
     }
 
+    /// The addresses of the seed nodes, without the advertised one of this node.
+    pub(super) fn seeds(&self) -> &[Address] {
+        &self.seeds
+    }
+
     /// Whether this node has no seed nodes to join.
     pub(super) fn is_alone(&self) -> bool {
         self.seeds.is_empty()
@@ -186,7 +191,7 @@ impl Membership {
     }
 
     /// Seed addresses that belong to no member that `counts`.
-    fn seeds_without(&self, counts: impl Fn(&Member) -> bool) -> Vec<Address> {
+    pub(super) fn seeds_without(&self, counts: impl Fn(&Member) -> bool) -> Vec<Address> {
         let is_known = |seed: &Address| {
             let named = named_address(seed);
             let has_it = |it: &Member| {

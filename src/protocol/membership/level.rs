@@ -28,7 +28,7 @@ impl Membership {
         if let Some(reached) = levels.filter(|level| self.may_follow_to(*level)).max() {
             return ClusterLevel::new(reached);
         }
-        if self.awaits_former_members() {
+        if self.awaits_former_members() || self.search.is_on {
             return None;
         }
         let is_possible = |level: &ClusterLevel| (own.min + 1..=own.max).contains(&level.number());

@@ -80,6 +80,10 @@ impl Membership {
             // It may not have noticed the outage, and its next ping may be minutes away. The digest in a ping makes it pull.
             peer.pinged = None;
         }
+        if is_back && !self.joining.has_table && out.links.is_metered_here() {
+            // It has started offline. Its next attempt to join may be far off, and garbage collection waits for the table.
+            self.joining.try_by(now.mono);
+        }
         if is_back && !self.met.contains(id) {
             self.met.push(id.clone());
         }
@@ -155,6 +159,7 @@ impl Membership {
     /// Refutes a received record of this node that is newer than this node's own record.
     fn merge_own(&mut self, now: Now, record: &Member, out: &mut Outbox) {
         let is_elsewhere = record.address != self.me.address;
+        self.has_left_before |= record.state == MemberState::Left;
         if record.joined < self.me.joined && !is_elsewhere {
             self.me.joined = record.joined;
             self.unsaved.insert(self.me.id.clone());

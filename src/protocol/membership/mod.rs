@@ -7,12 +7,13 @@
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
 //! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
-//! `former` knows the members of a restored backup, and `rule_change` those that lack new rules.
+//! `founding` tells a new cluster from one that is out of reach. `former` knows the members of a restored backup, and `rule_change` those that lack new rules.
 //! `far` follows the link layer, `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
 mod downtime;
 mod far;
 mod former;
+mod founding;
 mod gossip;
 mod hosted;
 mod join;
@@ -60,6 +61,7 @@ pub struct Membership {
     /// Members whose stored row is outdated.
     unsaved: BTreeSet<NodeId>,
     joining: join::Joining,
+    search: founding::Search,
     probing: probe::Probing,
     gossip: gossip::GossipState,
     /// The next time to ping all suspects, so that they learn of the suspicion.
@@ -74,6 +76,8 @@ pub struct Membership {
     met: Vec<NodeId>,
     /// Whether the process of a member has ended since the last call of [`Membership::take_has_ended`].
     has_ended: bool,
+    /// Whether a peer has had the record of an earlier process of this node that has left.
+    has_left_before: bool,
     /// The time since which the records of all members support a higher cluster level.
     supported_since: Option<Instant>,
     /// Set in the replica of a partition.
@@ -116,6 +120,7 @@ impl Membership {
     ) -> Membership {
         let mut table = Membership {
             unsaved: [me.id.clone()].into(),
+            search: founding::Search::new(&me, &seeds, now),
             joining: join::Joining::new(&me, seeds, now),
             probing: probe::Probing::new(now.mono + timing.probe_interval),
             gossip: gossip::GossipState::new(now.mono + gossip::wait(&timing, rng)),
@@ -128,6 +133,7 @@ impl Membership {
             peers: BTreeMap::new(),
             met: Vec::new(),
             has_ended: false,
+            has_left_before: false,
             supported_since: None,
             hosted: None,
             me,
@@ -313,6 +319,11 @@ impl Membership {
     /// Whether a member has restarted or was removed since the last call, without a farewell.
     pub(crate) fn take_has_ended(&mut self) -> bool {
         std::mem::take(&mut self.has_ended)
+    }
+
+    /// Whether a peer has told this process that a node with its id has left the cluster.
+    pub(crate) fn has_left_before(&self) -> bool {
+        self.has_left_before
     }
 
     /// Whether a record has changed since the last call of [`Membership::save`].

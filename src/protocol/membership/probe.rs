@@ -102,6 +102,9 @@ impl Membership {
             self.probing.next_probe = now.mono + self.probing.extended(self.timing.probe_interval);
             self.follow_links(now, own_seen, rng, out);
             self.start_probe(now, own_seen, rng, out);
+            if self.hosted.is_none() {
+                self.ping_lost_seeds(own_seen, out);
+            }
         }
     }
 

@@ -19,6 +19,8 @@ pub struct Quorum {
     /// Digest of the members that belong to the quorum, and of their states.
     pub digest: u64,
     own: QuorumState,
+    /// Whether this node is new, and its cluster may have a quorum that it has not met.
+    is_sought: bool,
     others: BTreeMap<NodeId, QuorumState>,
 }
 
@@ -47,11 +49,11 @@ impl Quorum {
     }
 
     /// Whether this node and the peers that have confirmed are a majority. `confirmed` contains, for each peer, the
-    /// digest of the quorum that the peer knew. While the quorum is empty, this is always so.
+    /// digest of the quorum that the peer knew. While a new cluster has no quorum yet, this is always so.
     pub fn is_majority(&self, confirmed: &BTreeMap<NodeId, u64>) -> bool {
         let confirms = |id: &NodeId| confirmed.get(id) == Some(&self.digest);
         let others = self.others().filter(|(id, is_counted)| *is_counted && confirms(id)).count();
-        self.is_empty() || (others + usize::from(is_counted(self.own))) * 2 > self.size()
+        self.is_empty() && !self.is_sought || (others + usize::from(is_counted(self.own))) * 2 > self.size()
     }
 }
 
@@ -81,6 +83,6 @@ impl Membership {
             hasher.update(&kind.to_be_bytes());
             hasher.update(&number.to_be_bytes());
         }
-        Quorum { digest: hasher.digest(), own, others }
+        Quorum { digest: hasher.digest(), own, is_sought: self.search.is_on, others }
     }
 }

@@ -406,7 +406,7 @@ fn let_downtime_pass(table: &mut Membership, from: u64, end: u64) {
 /// The table of a node that joined `age` ms ago and knows these members. `forget_after` is one minute.
 fn table_of_age(age: u64, known: Vec<Member>) -> Membership {
     let mut table = load(known);
-    table.timing.forget_after = Duration::from_secs(60);
+    table.timing.forget_after = Some(Duration::from_secs(60));
     table.downtime = downtime::Downtime::new(&table.timing, at(0));
     table.me.joined = WallTime(1_000_000 - age);
     table

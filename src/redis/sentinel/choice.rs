@@ -31,7 +31,7 @@ pub(super) struct NodeChoice {
     /// The last answer of each member.
     last_heard: BTreeMap<NodeId, PeerOffer>,
     highest_term: u64,
-    /// The members without an offer, and since when.
+    /// The members whose offer this node awaits, and since when.
     unheard: BTreeMap<NodeId, Instant>,
     /// The members that may lack writes of this node, and the time of their return.
     lagging: BTreeMap<NodeId, Instant>,
@@ -113,14 +113,15 @@ impl NodeChoice {
 
     fn observe(&mut self, now: Instant, peers: Vec<(NodeId, PeerOffer)>) {
         let before = std::mem::replace(&mut self.peers, BTreeMap::from_iter(peers));
-        self.unheard.retain(|id, _| self.peers.get(id) == Some(&PeerOffer::Unheard));
+        let awaited = BTreeSet::from_iter(self.peers.keys().filter(|id| self.awaits_offer_of(id)).cloned());
+        self.unheard.retain(|id, _| awaited.contains(id));
         self.lagging.retain(|_, since| now.since(*since) < LAGGING_MAX);
         self.last_heard.retain(|id, _| self.peers.contains_key(id));
         for (id, peer) in &self.peers {
             if matches!(peer, PeerOffer::Made(_) | PeerOffer::NoPort) && before.get(id) != Some(peer) {
                 self.last_heard.insert(id.clone(), peer.clone());
             }
-            if *peer == PeerOffer::Unheard {
+            if awaited.contains(id) {
                 self.unheard.entry(id.clone()).or_insert(now);
             }
             if *peer != PeerOffer::Away && before.get(id) == Some(&PeerOffer::Away) {
@@ -129,6 +130,16 @@ impl NodeChoice {
         }
         self.highest_term =
             self.offers().filter_map(|(_, offer)| offer.term).fold(self.highest_term, u64::max);
+    }
+
+    /// Nodes that found a cluster together get ready a moment apart, and the first choice should still be the lowest id.
+    fn awaits_offer_of(&self, id: &NodeId) -> bool {
+        let is_fit = self.burdens.get(id) == Some(&Burden::None);
+        match &self.peers[id] {
+            PeerOffer::Unheard => true,
+            PeerOffer::Made(offer) => !offer.is_ready && is_fit && *id < self.me && self.highest_term == 0,
+            PeerOffer::Away | PeerOffer::NoPort => false,
+        }
     }
 
     fn choose(&mut self, now: Instant) -> Option<NodeId> {

@@ -342,10 +342,9 @@ impl<D: Dialect> Registry<D> {
         failing.filter_map(|(address, route)| Some((address.clone(), route.failure.clone()?))).collect()
     }
 
-    /// Whether the last attempt to connect to an address failed, or led to this node itself.
-    pub fn leads_to_no_peer(&self, address: &Address) -> bool {
+    /// Whether an attempt to connect to an address has led to this node itself.
+    pub fn is_own(&self, address: &Address) -> bool {
         self.own.contains_key(address)
-            || self.routes.get(address).is_some_and(|route| route.failure.is_some())
     }
 
     /// The peer that an address leads to, if it is connected.

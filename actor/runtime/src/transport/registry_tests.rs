@@ -86,12 +86,12 @@ fn queued_frames_are_sent_on_the_next_connection() {
 }
 
 #[test]
-fn a_failed_dial_is_repeated_ever_more_slowly() {
+fn a_failed_dial_is_repeated_ever_more_slowly_down_to_once_a_second() {
     let start = Instant::now();
     let mut now = start;
     let mut registry = Registry::default();
     let mut dials = Vec::new();
-    while now - start < 30 * SECOND {
+    while now - start < 5 * SECOND {
         if let QueueResult::Dial(to) = registry.send(&address(1), &address(2), frame(), now) {
             dials.push((now - start).as_millis());
             assert_eq!(registry.dial_failed(&to, DialFailure::Unreachable, 1.0, now), 1);
@@ -99,7 +99,7 @@ fn a_failed_dial_is_repeated_ever_more_slowly() {
         now += Duration::from_millis(1);
     }
 
-    assert_eq!(dials, [0, 250, 750, 1750, 3750, 7750, 12750, 17750, 22750, 27750]);
+    assert_eq!(dials, [0, 250, 750, 1750, 2750, 3750, 4750]);
 }
 
 #[test]

@@ -128,8 +128,9 @@ impl Pulls {
             told.is_damaged || !told.vouches() && (told.state == Completeness::Complete || !has_news())
         };
         let told = self.by_peer.get(hub).and_then(|hub| hub.read);
-        pull.question.is_some()
-            || self.lacks_since.is_some_and(|at| at + HUB_PATIENCE <= cx.now.mono)
-                && told.is_some_and(is_stuck)
+        // The shops of a new cluster need each other's word, and an empty hub has nothing that would cross a link twice.
+        let is_hub_empty = told.is_some_and(|told| told.state == Completeness::Empty);
+        let has_waited = self.lacks_since.is_some_and(|at| is_hub_empty || at + HUB_PATIENCE <= cx.now.mono);
+        pull.question.is_some() || has_waited && told.is_some_and(is_stuck)
     }
 }

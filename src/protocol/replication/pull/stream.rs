@@ -242,7 +242,10 @@ impl PullStream {
                     replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
                     // A peer of an earlier level does not say that it is empty.
-                    let state = if position.end == 0 && replica.seen().is_empty() {
+                    let state = if position.end == 0
+                        && replica.seen().is_empty()
+                        && self.testimony.state == Completeness::Complete
+                    {
                         Completeness::Empty
                     } else {
                         self.testimony.state
