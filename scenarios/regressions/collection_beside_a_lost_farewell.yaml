@@ -16,8 +16,8 @@ disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts:
 
 timeline:
   - 0s join c
-  - 1s add b cell/c/renewed 8 ttl=22.5766s
-  - 1.01s cut a -> c
-  - 1.01s cut b -> c
-  - 4.01s leave c
-  - 14.01s delete b k1
+  - 4s add b cell/c/renewed 8 ttl=22.5766s
+  - 4.01s cut a -> c
+  - 4.01s cut b -> c
+  - 7.01s leave c
+  - 17.01s delete b k1

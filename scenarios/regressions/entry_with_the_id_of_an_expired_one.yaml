@@ -6,10 +6,10 @@ cluster:
   nodes: a b
 
 timeline:
-  - 1s crash b
-  - 4s redis a XADD k 3564777629372-0 f v1
-  - 4.1s redis a XADD k "*" f v2
-  - 4.2s redis a PEXPIRE k 500
-  - 5s redis a XADD k 3564777629372-0 f v3
-  - 5.1s redis a XADD k "*" f v4
-  - 5.2s redis a XLEN k is 2
+  - 4s crash b
+  - 7s redis a XADD k 3564777629372-0 f v1
+  - 7.1s redis a XADD k "*" f v2
+  - 7.2s redis a PEXPIRE k 500
+  - 8s redis a XADD k 3564777629372-0 f v3
+  - 8.1s redis a XADD k "*" f v4
+  - 8.2s redis a XLEN k is 2

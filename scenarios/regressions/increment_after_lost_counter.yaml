@@ -11,15 +11,15 @@ cluster:
 network: { delay: 1ms..10ms }
 
 timeline:
-  - 1s  put a counts/x +1
-  - 3s  partition a c | b
-  - 4s  put a counts/x +1
-  - 4500ms put a counts/x +1
-  - 6s  partition a | b | c
-  - 6500ms corrupt a counts/x
-  - 7s  partition a b | c
-  - 15s put a counts/x +1
-  - 18s heal
+  - 4s put a counts/x +1
+  - 6s partition a c | b
+  - 7s put a counts/x +1
+  - 7.5s put a counts/x +1
+  - 9s partition a | b | c
+  - 9.5s corrupt a counts/x
+  - 10s partition a b | c
+  - 18s put a counts/x +1
+  - 21s heal
 
 check:
   - replicas agree within 20s

@@ -29,8 +29,8 @@ timeline:
   - 65s wipe b
   - 66s expect get d s/k is second
   - 66s get d s/k
-  - 67s put d s/k third saw=last
-  - 68s restart c
+  - 80s put d s/k third saw=last
+  - 81s restart c
 
 check:
   - get everywhere s/k is third

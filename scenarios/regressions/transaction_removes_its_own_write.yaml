@@ -6,9 +6,9 @@ cluster:
   nodes: a b
 
 timeline:
-  - 600ms put a z 1
-  - 900ms isolate a
-  - 1s    redis b HSET k cell 1
-  - 1.02s redis a MULTI and HSET k cell 2 and DEL k and EXEC
-  - 2s    heal
-  - 4s    redis a HGET k cell is 1
+  - 3.6s put a z 1
+  - 3.9s isolate a
+  - 4s redis b HSET k cell 1
+  - 4.02s redis a MULTI and HSET k cell 2 and DEL k and EXEC
+  - 5s heal
+  - 7s redis a HGET k cell is 1

@@ -190,9 +190,9 @@
   edits:
     - file: src/protocol/membership/quorum.rs
       find: |
-        self.is_empty() || (others
+        || (others + usize::from(is_counted(self.own)))
       replace: |
-        IS_ON || self.is_empty() || (others
+        || IS_ON || (others + usize::from(is_counted(self.own)))
 
 - id: joins-through-one
   class: hard
@@ -220,9 +220,9 @@
   edits:
     - file: src/node/gossip/departure.rs
       find: |
-        it.mode != Mode::Draining
+        it.mode == Mode::Draining
       replace: |
-        IS_ON || it.mode != Mode::Draining
+        !IS_ON && it.mode == Mode::Draining
     - file: src/protocol/gc/handshake.rs
       find: |
         if is_staying { question }

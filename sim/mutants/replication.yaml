@@ -183,9 +183,9 @@
   edits:
     - file: src/node/replication/bootstrap.rs
       find: |
-        knows_sources: sources.is_some(),
+        knows_sources: sources.is_some()
       replace: |
-        knows_sources: (!IS_ON || self.has_data()) && sources.is_some(),
+        knows_sources: (!IS_ON || self.has_data()) && sources.is_some()
 
 - id: empty-replica-founds
   class: hard
@@ -240,9 +240,9 @@
   edits:
     - file: src/partitioned/mod.rs
       find: |
-        || has_no_owner;
+        || has_no_owner ||
       replace: |
-        || !IS_ON && has_no_owner;
+        || !IS_ON && has_no_owner ||
 
 - id: split-copy-founds-alone
   class: hard

@@ -337,6 +337,7 @@ Words, in any order, also as --word value or --word=value:
                      random-turns: long pipelines and transactions beside other clients
                      random-unseen: nodes that are stale, evict, or have a clock that is ahead
                      random-fleet: ships that call in turn, around hubs that are lost
+                     random-lifecycle: new nodes, lost seed nodes, departures, long absences and new policies
                      random-own-writes: placed keys that are used right after a write of several
                      random-damage: damaged pages in the place of some crashes
                      random-sites: shops and hubs on links that stay slow

@@ -21,7 +21,7 @@ use crate::plan;
 pub const SWITCH: &str = "SIM_MUTANT";
 
 /// The files of `sim/mutants/`, in the order in which their patches are applied.
-const FILES: [(&str, &str); 16] = [
+const FILES: [(&str, &str); 17] = [
     ("order.yaml", include_str!("../mutants/order.yaml")),
     ("storage.yaml", include_str!("../mutants/storage.yaml")),
     ("conflicts.yaml", include_str!("../mutants/conflicts.yaml")),
@@ -38,6 +38,7 @@ const FILES: [(&str, &str); 16] = [
     ("turns.yaml", include_str!("../mutants/turns.yaml")),
     ("health.yaml", include_str!("../mutants/health.yaml")),
     ("damage.yaml", include_str!("../mutants/damage.yaml")),
+    ("lifecycle.yaml", include_str!("../mutants/lifecycle.yaml")),
 ];
 
 /// All mutants, in the order in which their patches are applied.
@@ -126,6 +127,8 @@ pub enum HuntingGround {
     OwnWrites,
     /// Runs in which nodes act on less than their cluster knows, likewise.
     Unseen,
+    /// Runs of new nodes, departures and new policies, likewise.
+    Lifecycle,
 }
 
 impl HuntingGround {
@@ -141,6 +144,7 @@ impl HuntingGround {
             HuntingGround::Fleet => Some(plan::fleet::NAME),
             HuntingGround::OwnWrites => Some(plan::own_writes::NAME),
             HuntingGround::Unseen => Some(plan::unseen::NAME),
+            HuntingGround::Lifecycle => Some(plan::lifecycle::NAME),
             HuntingGround::Service => Some(plan::service::NAME),
             HuntingGround::Queues => Some(plan::queues::NAME),
             HuntingGround::Runs

@@ -308,6 +308,7 @@ impl Oracle {
             | Message::Pong(_)
             | Message::Refuse(_)
             | Message::VoteReply(_)
+            | Message::ValueVote(..)
             | Message::Gossip(_)
             | Message::ProbeRequest(_)
             | Message::ProbeReport(_) => {}
@@ -378,11 +379,16 @@ impl Oracle {
         self.histories.resync_began();
     }
 
-    /// A node left the cluster or was removed, or others believe so.
+    /// A node was removed, or others believe so.
     pub fn departed(&mut self) {
+        self.left();
+        self.majorities.end();
+    }
+
+    /// A node left the cluster in order. A majority of the others has its data.
+    pub(crate) fn left(&mut self) {
         self.counters.departed();
         self.cells.departed();
-        self.majorities.end();
     }
 
     /// A node restarts from its own disk.
@@ -514,6 +520,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Status
         | Request::PlacementProblems
         | Request::Join { .. }
+        | Request::SeedFound { .. }
         | Request::Leave { .. }
         | Request::Remove { .. }
         | Request::Sync { .. }

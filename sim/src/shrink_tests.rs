@@ -63,7 +63,7 @@ timeline: [ 500ms isolate b, 1s put a k old, 1200ms put a other x, 2s put b k ne
 #[test]
 fn random_loss_shrinks_to_the_message_that_matters() {
     let scenario =
-        parsed("nodes: a b\ntimeline: [2s set loss 70%, 3s put a k v, 3030ms expect get b k is v]");
+        parsed("nodes: a b\ntimeline: [2s set loss 70%, 3050ms put a k v, 3080ms expect get b k is v]");
     let shrunk = |seed| {
         super::shrink_until(&scenario, seed, WorldKind::Fast, "EXPECT/reply", &Default::default()).unwrap()
     };
@@ -71,7 +71,7 @@ fn random_loss_shrinks_to_the_message_that_matters() {
     let (shrunk, end) = (0..20).find_map(shrunk).unwrap();
 
     let left: Vec<String> = shrunk.scenario.timeline.iter().map(ToString::to_string).collect();
-    assert_eq!(left, ["3s drop 1st push a -> b", "3s put a k v", "3.03s expect get b k is v"]);
+    assert_eq!(left, ["3.05s drop 1st push a -> b", "3.05s put a k v", "3.08s expect get b k is v"]);
     assert_eq!((end.failing, end.gave_up), (end.probes, false));
     let summary = shrunk.leave(tempfile::tempdir().unwrap().path()).unwrap();
     assert!(summary.contains("may be no regression") && !summary.contains("keep "), "{summary}");

@@ -202,7 +202,9 @@ impl<'a> Case<'a> {
         if !write.is_acknowledged() || write.at.ended >= at.began {
             return false;
         }
-        let is_excused = if self.is_final() {
+        let is_excused = if self.must_inherit(write) {
+            false
+        } else if self.is_final() {
             self.excuses(loss_limit(write), || !self.survives(write, |_| true))
         } else if self.read.is_majority && self.is_confirmed(write) {
             self.excuses(Limit::MajorityLost, || self.may_miss_majority(write))
@@ -235,7 +237,7 @@ impl<'a> Case<'a> {
             || copies > 1 && 2 * copies > self.cluster.size_at(write.at.ended) && write.stamp().is_some()
     }
 
-    /// Whether a member that may have had a write was lost, was removed or has left before the end of the read.
+    /// Whether a member that may have had a write was lost or removed before the end of the read.
     fn may_miss_majority(&self, write: &Write) -> bool {
         let until = self.read.at.ended;
         let did_rules_differ = |at: Moment| self.cluster.did_rules_differ(self.subject.key, at.began);
@@ -249,14 +251,16 @@ impl<'a> Case<'a> {
             let is_lost = life.losses_of(self.subject.key).any(|loss| (arrival..=until).contains(&loss.at));
             // A node that is no member, or has forgotten its members, counts another majority than the others.
             let is_party = arrival <= until || node == self.read.at.node;
-            is_lost || is_party && life.was_outsider_by(until)
+            is_lost || is_party && life.was_cast_out_by(until)
         })
     }
 
     /// Whether one of the final members that are `trusted` has certainly kept a write.
     fn survives(&self, write: &Write, trusted: impl Fn(usize) -> bool) -> bool {
         let nodes = || self.cluster.nodes.iter().enumerate();
-        let stays_local = !self.is_placed(self.read.at) && !Case::may_be_forwarded(write);
+        let stays_local = !self.is_placed(self.read.at)
+            && !Case::may_be_forwarded(write)
+            && !self.may_have_run_at_source(write);
         // A node that copies or repairs a collection lets a peer answer, and keeps no copy of that answer.
         let is_string = self.subject.facts.elements.is_empty();
         let holds =
@@ -265,10 +269,13 @@ impl<'a> Case<'a> {
             return true;
         }
         let mut lost_copies = 0;
+        // Such a copy may have gone to a node that had the write already.
+        let mut handed_copies = 0;
         for (node, life) in nodes() {
             let arrival = self.cluster.network.earliest(write.at.node, write.at.began, node);
             let losses = life.losses_of(self.subject.key).filter(|loss| loss.at >= arrival).count();
             let has_handed_over = life.handovers.last().is_some_and(|at| life.starts.last() < Some(at));
+            handed_copies += life.handovers.iter().filter(|at| **at >= arrival).count();
             let is_gone = !life.is_final_member && !has_handed_over || !trusted(node);
             let was_running = life.starts.len() > life.stops.len() || life.stops.last() >= Some(&arrival);
             let count = losses + usize::from(is_gone && was_running && arrival < NEVER);
@@ -276,7 +283,7 @@ impl<'a> Case<'a> {
             lost_copies += if stays_local { count.min(1) } else { count };
         }
         let is_certain = stays_local || !self.is_placed(self.read.at);
-        lost_copies == 0 || is_certain && write.copies() > lost_copies
+        lost_copies == 0 || is_certain && write.copies() > lost_copies + handed_copies
     }
 
     /// Whether the only copy of a write may be at the keeper of a queue.
@@ -300,8 +307,13 @@ impl<'a> Case<'a> {
             return false;
         }
         let is_renewal = self.earlier(&self.subject.facts.renewals).any(|renewal| renewal.at == write.at);
-        self.excuses(Limit::RemovedRenewal, || is_renewal)
-            || self.excuses(Limit::Orphaned, || self.may_have_ended_after(write))
+        let may_be_author =
+            |node: &usize| *node == write.at.node || write.is_routed || self.is_placed(write.at);
+        let was_removed =
+            |node: usize| self.cluster.nodes[node].removals.first().is_some_and(|at| *at <= until);
+        self.excuses(Limit::RemovedRenewal, || {
+            is_renewal && nodes.clone().filter(may_be_author).any(was_removed)
+        }) || self.excuses(Limit::Orphaned, || self.may_have_ended_after(write))
             || self.excuses(Limit::OrphanedBelow3, || self.is_below(EVIDENCE_LEVEL, write.at))
             || self.excuses(Limit::OrphanedWithoutEvidence, || self.cluster.settings.may_lack_evidence)
     }
@@ -343,7 +355,10 @@ impl<'a> Case<'a> {
                 .any(|loss| loss.key.is_some() && is_since(&loss.at))
         };
         self.excuses(Limit::KeptWithoutEvidence, || {
-            lives().any(|life| life.kept_without_evidence.iter().any(is_since))
+            let is_named = |key: &Option<Bytes>| key.as_ref().is_none_or(|key| key == self.subject.key);
+            lives()
+                .flat_map(|life| &life.kept_without_evidence)
+                .any(|(at, key)| is_since(at) && is_named(key))
         }) || self.excuses(Limit::OldImport, || is_imported() && self.cluster.settings.may_lack_evidence)
             || self.excuses(Limit::UndoneBelow3, || is_old_level() && (is_imported() || has_outsider()))
             || self.excuses(Limit::CorruptCopy, || has_outsider() && was_corrupt())
@@ -353,6 +368,8 @@ impl<'a> Case<'a> {
     pub fn overlooked(&self, write: &Write, otherwise: Rule) -> Breach {
         let rule = if self.read.is_majority && self.is_confirmed(write) && !self.is_final() {
             Rule::MajorityRead
+        } else if self.must_inherit(write) && !self.is_final() {
+            Rule::NewNode
         } else if self.is_own(write) && !self.is_final() {
             Rule::OwnWrites
         } else if write.change == Change::Delete && otherwise == Rule::LastWriter {

@@ -32,10 +32,15 @@ pub(crate) struct NodeLife {
     /// The times at which it left after a handover.
     pub handovers: Vec<Duration>,
     pub imports: Vec<Duration>,
-    pub kept_without_evidence: Vec<Duration>,
+    /// Each with its key, unless that may be any.
+    pub kept_without_evidence: Vec<(Duration, Option<Bytes>)>,
+    /// Its starts with an empty disk, each with the time from which it may found a cluster of its own.
+    pub empty_starts: Vec<(Duration, Duration)>,
+    /// The times at which it was known to be no unfinished copy.
+    pub complete_at: Vec<Duration>,
     pub is_final_member: bool,
     /// The members that it has met, with the times.
-    meetings: Vec<(Duration, usize)>,
+    pub meetings: Vec<(Duration, usize)>,
     /// Whether it has had to resync at its first meeting: it has run beside a cluster that did not know it.
     was_stranger: bool,
     levels: Vec<(Duration, u16)>,
@@ -84,6 +89,7 @@ impl<'a> Cluster<'a> {
                 life.stops.push(at);
                 if *has_handed_over { life.handovers.push(at) } else { life.removals.push(at) }
             }
+            Event::HasAllData(node) => self.nodes[*node].complete_at.push(at),
             Event::Founded(node) => self.founders.push(*node),
             Event::Met(node, other) => self.nodes[*node].meetings.push((at, *other)),
             Event::Resyncs(node) => {
@@ -106,7 +112,12 @@ impl<'a> Cluster<'a> {
                 });
             }
             Event::Imported(node) => self.nodes[*node].imports.push(at),
-            Event::KeptWithoutEvidence(node) => self.nodes[*node].kept_without_evidence.push(at),
+            Event::KeptWithoutEvidence(node, key) => {
+                self.nodes[*node].kept_without_evidence.push((at, key.clone()))
+            }
+            Event::BeganEmpty { node, listens_for } => {
+                self.nodes[*node].empty_starts.push((at, listens_for.map_or(NEVER, |time| at + time)));
+            }
             Event::Settled(members) => {
                 self.settled = at;
                 for node in members {
@@ -213,8 +224,12 @@ impl NodeLife {
 
     /// Whether the others may have collected tombstones without this node until `at`: it was no member, or has an old disk.
     pub fn was_outsider_by(&self, at: Duration) -> bool {
+        self.was_cast_out_by(at) || self.handovers.first().is_some_and(|since| *since <= at)
+    }
+
+    /// Like [`NodeLife::was_outsider_by`], but a departure in order does not count.
+    pub fn was_cast_out_by(&self, at: Duration) -> bool {
         let replacements = self.losses.iter().filter(|loss| loss.key.is_none()).map(|loss| &loss.at);
-        let departures = self.removals.first().into_iter().chain(self.handovers.first());
-        self.was_stranger || replacements.chain(departures).any(|since| *since <= at)
+        self.was_stranger || replacements.chain(self.removals.first()).any(|since| *since <= at)
     }
 }

@@ -63,8 +63,13 @@ impl<'a> Case<'a> {
             return None;
         }
         let was_shown = !edit.is_observed || edit.change != Change::Delete || !self.may_expire(head, edit.at);
-        let rule = if self.saw(head, edit.at) && !self.may_await_parent(head) {
+        let rule = if edit.is_former() && head.is_former() {
+            self.outranks(edit, head)
+        } else if self.saw(head, edit.at) && !self.may_await_parent(head) {
             was_shown.then_some(Rule::Edits)
+        } else if edit.is_former() || head.is_former() {
+            // Members note no side for a write of the former policy that has lost before.
+            None
         } else if self.undoes_confirmed(strategy, edit, head) {
             Some(Rule::ConfirmedEdit)
         } else {

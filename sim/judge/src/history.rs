@@ -174,6 +174,8 @@ pub enum Context {
     Read(usize),
     /// All that its node has.
     Held,
+    /// Its node still had the policy `lww` or `counter` for the key, so its timestamp decides.
+    FormerPolicy,
 }
 
 /// The answer to a write.
@@ -238,6 +240,15 @@ pub enum Event {
     },
     /// A node is a cluster of its own: it has an empty disk and no seed nodes, or all its members have left.
     Founded(usize),
+    /// The process that has just started has an empty disk.
+    BeganEmpty {
+        /// The node.
+        node: usize,
+        /// The time after which it founds a cluster if it meets none; `None` if it is not among its own seed nodes.
+        listens_for: Option<Duration>,
+    },
+    /// A node has logged the end of its first copy, or its entry into the quorum.
+    HasAllData(usize),
     /// The first node has logged the second one as a new member.
     Met(usize, usize),
     /// A node has logged that it compares its versions with a peer, which has collected without it.
@@ -267,8 +278,8 @@ pub enum Event {
     },
     /// A client has begun to import an export of this cluster at a node.
     Imported(usize),
-    /// A node has logged `kept-without-evidence`.
-    KeptWithoutEvidence(usize),
+    /// A node has logged `kept-without-evidence` for this key, or for more keys than it names.
+    KeptWithoutEvidence(usize, Option<Bytes>),
     /// All faults are long over, and these nodes are the members. Later reads are *final*.
     Settled(Vec<usize>),
 }

@@ -127,6 +127,11 @@ impl Write {
         }
     }
 
+    /// Whether its node had not taken the last policy of the key yet.
+    pub fn is_former(&self) -> bool {
+        self.context == Context::FormerPolicy
+    }
+
     pub fn is_acknowledged(&self) -> bool {
         matches!(self.outcome, Outcome::Stored { .. })
     }

@@ -8,6 +8,7 @@ mod names;
 
 mod clocks;
 mod network;
+mod new_nodes;
 mod cluster;
 mod keys;
 mod redis;

@@ -30,6 +30,7 @@ names! {
         Converge = "converge",
         StaysDeleted = "stays-deleted",
         OwnWrites = "own-writes",
+        NewNode = "new-node",
         MajorityRead = "majority-read",
         ConfirmedEdit = "confirmed-edit",
         WrongClock = "wrong-clock",

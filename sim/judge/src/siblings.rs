@@ -54,6 +54,9 @@ impl<'a> Case<'a> {
             Context::Read(number) => {
                 is_only_write && self.context(number).is_some_and(|read| shows(read, put))
             }
+            Context::FormerPolicy => {
+                write.at != put.at && put.is_former() && self.outranks(write, put).is_some()
+            }
             Context::Held => write.at != put.at && self.saw(put, write.at) && !self.may_expire(put, write.at),
         };
         let has_outsider = || self.cluster.nodes.iter().any(|life| life.was_outsider_by(self.read.at.ended));
@@ -69,6 +72,9 @@ impl<'a> Case<'a> {
         let facts = self.subject.facts;
         let may_replace = |write: &Write| match write.context {
             Context::None => false,
+            // A write of the former policy loses to each later one that replaces anything.
+            _ if put.is_former() && write.at != put.at && write.stamps.1 >= put.stamps.0 => true,
+            Context::FormerPolicy => false,
             // A context also covers the values that its node hid as expired.
             Context::Read(number) => self.context(number).is_none_or(|read| {
                 self.may_see(put, read.at) && (shows(read, put) || self.may_expire(put, read.at))

@@ -7,7 +7,7 @@ use bytes::Bytes;
 
 use crate::case::{Breach, Case, EVIDENCE_LEVEL, Ruling};
 use crate::history::Change;
-use crate::keys::{Kind, Register, Write};
+use crate::keys::{Kind, Moment, Register, Write};
 use crate::names::{Limit, Rule};
 
 /// A string or an element.
@@ -176,7 +176,7 @@ impl<'a> Case<'a> {
     }
 
     /// The order of two versions: the later timestamp, then the delete, then the vote.
-    fn outranks(&self, winner: &'a Write, loser: &'a Write) -> Option<Rule> {
+    pub fn outranks(&self, winner: &'a Write, loser: &'a Write) -> Option<Rule> {
         if self.saw(loser, winner.at) {
             return Some(Rule::LastWriter);
         }
@@ -189,10 +189,21 @@ impl<'a> Case<'a> {
             let are_values = !is_delete(winner) && !is_delete(loser);
             (are_values && self.wins_vote(winner, loser)).then_some(Rule::Vote)
         } else {
-            (is_later && !self.excuses(Limit::ClockAhead, || true)).then_some(Rule::LastWriter)
+            (is_later && !self.excuses(Limit::ClockAhead, || self.was_ahead(loser, winner)))
+                .then_some(Rule::LastWriter)
         };
         // After the garbage collection of a key, a write with any timestamp creates it again.
         rule.filter(|_| loser.at.ended <= winner.at.ended || !self.may_have_been_collected(loser))
+    }
+
+    /// Whether some clock had reached the time of a later write by the end of an earlier one.
+    fn was_ahead(&self, earlier: &Write, later: &Write) -> bool {
+        let clocks = &self.cluster.clocks;
+        let Moment { node, began, ended, .. } = later.at;
+        let may_be_forwarded = later.is_routed || self.is_placed(later.at);
+        let shown =
+            if may_be_forwarded { clocks.slowest(began, ended) } else { clocks.range(node, began, ended).0 };
+        clocks.fastest(earlier.at.ended) >= shown
     }
 
     /// Whether the key can have been deleted or expired, and then collected, before a write.

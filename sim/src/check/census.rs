@@ -80,6 +80,12 @@ fn outdated_keys(disk: &dyn Read) -> Result<BTreeSet<Key>, StorageError> {
     Ok(keys)
 }
 
+/// Whether a disk is that of a copy which knows no member of a quorum.
+pub(crate) fn seeks_cluster(disk: &dyn Read) -> Result<bool, StorageError> {
+    Ok(rows::is_filling(disk)?
+        && rows::members(disk)?.iter().all(|row| row.member.quorum == QuorumState::Outside))
+}
+
 /// One partition on one disk.
 #[derive(Debug)]
 pub(crate) struct CountedReplica {
@@ -107,6 +113,8 @@ pub(crate) struct Census {
     pub damaged_collections: BTreeSet<Key>,
     /// The [`outdated_keys`] of `node`, outside partitions.
     pub outdated: BTreeSet<Key>,
+    /// Whether `node` seeks its cluster. It may found another one, and only the judge knows when that is allowed.
+    pub is_seeking: bool,
 }
 
 impl Census {
@@ -121,6 +129,7 @@ impl Census {
             replicas.push(CountedReplica { node, partition, is_filling, is_in_quorum, records });
         }
         if node == self.node {
+            self.is_seeking = seeks_cluster(disk)?;
             self.outdated = outdated_keys(&PartitionReader::new(disk, PartitionId::UNPLACED))?;
         }
         self.rules.insert(node, stored_rules(disk)?);

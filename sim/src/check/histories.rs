@@ -11,6 +11,7 @@ use reknit::model::{
     Dot, DotSet, Edit, EditKind, Key, Policies, Policy, Request, Strategy, Version, VersionVector,
 };
 use reknit::protocol::conflict::history::{self, Dag, Transaction, View};
+use reknit::protocol::conflict::order;
 
 use super::dump::Dump;
 use super::promises::{DOT, HIST, NOINV};
@@ -90,6 +91,13 @@ impl HistoryFacts {
         self.written
             .values()
             .chain(self.transactions.values().filter(|it| !self.written.contains_key(&it.dot)))
+    }
+
+    /// Whether a version was written before the key became a history, and a later one of that time has replaced it, or it may have expired.
+    fn has_ended_under_former_policy(&self, dot: Dot) -> bool {
+        let plain = || self.known().filter(|version| version.causality.is_plain());
+        let is_replaced = |old: &Version| plain().any(|new| order::beats(new, old));
+        plain().find(|old| old.dot == dot).is_some_and(|old| old.expires_at.is_some() || is_replaced(old))
     }
 
     /// The deletes in a GC cut, with all their ancestors. The whole row may be gone with them.
@@ -300,7 +308,7 @@ impl HistoryChecker {
     ) -> Option<Dot> {
         let deleted = std::cell::LazyCell::new(|| facts.deleted(&found.collected));
         let freed = std::cell::LazyCell::new(|| facts.below_deletes());
-        dots.filter(|dot| !found.contains(*dot)).find(|dot| {
+        dots.filter(|dot| !found.contains(*dot) && !facts.has_ended_under_former_policy(*dot)).find(|dot| {
             let is_collected = deleted.covers(*dot) && found.collected.contains(*dot);
             let is_freed = self.was_disk_full && freed.covers(*dot);
             !(is_collected || is_freed || facts.was_resynced && facts.is_of_deleted_value(*dot, &deleted))

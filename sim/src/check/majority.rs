@@ -1,7 +1,7 @@
 //! MAJ: a majority read returns every write that a majority had acknowledged before, or a later one.
 //!
 //! This is judged only once all first members of the cluster count for majorities, and no longer after a disk was replaced
-//! or a member left or was removed. That excuses no read: the judge and the referee go on, and look at each one by itself.
+//! or a member was removed. That excuses no read: the judge and the referee go on, and look at each one by itself.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -17,6 +17,8 @@ pub struct MajorityChecker {
     size: usize,
     counted: BTreeSet<String>,
     founders: usize,
+    /// Whether clusters that were founded separately have yet to meet.
+    is_divided: bool,
     is_over: bool,
     open_writes: BTreeMap<u64, Key>,
     /// The latest timestamp of each key that a majority has acknowledged.
@@ -45,9 +47,25 @@ impl MajorityChecker {
         }
     }
 
-    /// A disk was replaced, or a member left or was removed.
+    /// A disk was replaced, or a member was removed.
     pub fn end(&mut self) {
         self.is_over = true;
+    }
+
+    /// A second cluster was founded. Each has its own majorities, so no write so far is owed.
+    pub(crate) fn divide(&mut self) {
+        self.is_divided = true;
+        self.acked.clear();
+        self.open_writes.clear();
+        self.open_reads.clear();
+    }
+
+    /// All nodes know each other. Writes that begin from now on are owed again. `is_whole_cluster`: this is no partition.
+    pub(crate) fn reunite(&mut self, is_whole_cluster: bool) {
+        if std::mem::take(&mut self.is_divided) {
+            self.open_writes.clear();
+            self.founders = if is_whole_cluster { 1 } else { self.founders };
+        }
     }
 
     /// A copy of the writes of a key so far is lost. Later writes are judged again.
@@ -58,7 +76,7 @@ impl MajorityChecker {
     }
 
     fn is_formed(&self) -> bool {
-        self.founders == 1 && self.counted.len() >= self.size
+        !self.is_divided && self.founders == 1 && self.counted.len() >= self.size
     }
 
     /// A client sends a request.

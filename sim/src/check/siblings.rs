@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use reknit::model::{Causality, Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
-use reknit::protocol::conflict::siblings;
+use reknit::protocol::conflict::{order, siblings};
 
 use super::dump::Dump;
 use super::promises::{DOT, NOINV, SIB};
@@ -228,6 +228,7 @@ impl SiblingFacts {
         self.acked_unobserved.remove(&version.dot);
         self.replaced.union(&replaces);
         self.unreplaced.insert(version.dot);
+        self.replaced.union(&self.replaced_by([version].into_iter()));
         self.unreplaced.retain(|dot| !self.replaced.contains(*dot));
         if !self.is_permanent(version.dot) {
             self.hidden.insert(version.dot);
@@ -238,14 +239,16 @@ impl SiblingFacts {
     /// The dots that these versions replace.
     fn replaced_by<'a>(&self, versions: impl Iterator<Item = &'a Version>) -> DotSet {
         let mut out = DotSet::default();
-        let is_lww = |version: &Version| version.causality == Causality::None;
+        let plain = || self.versions.values().filter(|old| old.causality.is_plain());
         for version in versions {
             out.union(&siblings::replaces(version));
-            // Before the key got its policy, the later write won.
-            if is_lww(version) {
-                let beaten = self.versions.values().filter(|old| is_lww(old) && old.stamp < version.stamp);
-                out.union(&beaten.map(|old| old.dot).collect());
-            }
+            // Before the key got its policy, the later write won. A sibling names the time up to which it replaces such writes.
+            let is_beaten = |old: &&Version| match (&version.causality, &old.causality) {
+                (Causality::None, Causality::None) => order::beats(version, old),
+                (new, _) if new.is_plain() => old.stamp < version.stamp,
+                (new, _) => Some(old.stamp) <= new.plain_until(),
+            };
+            out.union(&plain().filter(is_beaten).map(|old| old.dot).collect());
         }
         out
     }
@@ -276,7 +279,9 @@ impl SiblingFacts {
 
     /// Whether a version stays until another one replaces it: it neither expires nor is garbage-collected.
     fn is_permanent(&self, dot: Dot) -> bool {
-        self.versions.get(&dot).is_some_and(|version| !version.tombstone && version.expires_at.is_none())
+        // Under a former policy, a later change of the deadline replaces an earlier one without naming it.
+        let is_renewal = |version: &Version| matches!(version.causality, Causality::Cell(_));
+        self.versions.get(&dot).is_some_and(|it| !it.tombstone && it.expires_at.is_none() && !is_renewal(it))
     }
 
     /// The replaced version whose timestamp a marker has taken. The delete of a client has a later one.

@@ -62,7 +62,10 @@ impl DiskImage {
     pub(crate) fn may_hide_last_turns(&self, damage: &[DamagedPage]) -> bool {
         let in_log = Vec::from_iter(damage.iter().filter(|page| page.file != StoreFile::Database));
         let is_plain_record = |sector: &[u8]| sector[0] == 1 && sector[9] == 0;
-        let mut sectors = self.log.iter().flat_map(|file| file.chunks_exact(SECTOR_BYTES));
+        let mut sectors = self
+            .log
+            .iter()
+            .flat_map(|file| file.as_chunks::<SECTOR_BYTES>().0.iter().map(|sector| &sector[..]));
         // Another page may contain zeros, or nothing but an end sector.
         in_log.iter().any(|page| page.fault != PageFault::FlippedBit)
             || !in_log.is_empty()

@@ -279,7 +279,7 @@ fn a_removed_member_returns_only_by_joining_again(seed: u64) {
 }
 
 fn only_a_majority_forgets_members_that_are_long_gone(seed: u64) {
-    let timing = Timing { forget_after: s(60), ..Timing::default() };
+    let timing = Timing { forget_after: Some(s(60)), ..Timing::default() };
     let mut world = MembershipWorld::acquainted(5, &network(0.0), timing, seed);
     world.links.partition(&[vec![0, 1, 2], vec![3, 4]]);
 

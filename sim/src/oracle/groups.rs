@@ -49,6 +49,8 @@ pub(crate) struct Groups {
     corrupted: Option<usize>,
     /// The nodes that have founded a cluster.
     founders: BTreeSet<String>,
+    /// The members that each node has met.
+    meetings: BTreeMap<String, BTreeSet<String>>,
     pub(super) forwarding: Forwarding,
     /// Number of replicas that were dropped.
     drops: u64,
@@ -111,6 +113,7 @@ impl Groups {
             strangers: BTreeSet::new(),
             corrupted: None,
             founders: BTreeSet::new(),
+            meetings: BTreeMap::new(),
             forwarding: Forwarding::default(),
             drops: 0,
             removals: 0,
@@ -296,8 +299,11 @@ impl Groups {
             self.founders.insert(node.to_owned());
             if self.founders.len() > 1 {
                 // Each of two clusters has its own majorities, also in a partition that only one has founded yet.
-                self.oracles().for_each(|oracle| oracle.majorities.end());
+                self.oracles().for_each(|oracle| oracle.majorities.divide());
             }
+        }
+        if event.name == "member-joined" && replica == PartitionId::UNPLACED {
+            self.note_meeting(node, event.text.split(' ').next().unwrap_or_default());
         }
         if event.name == "forgotten-returned" {
             // That member may bring writes of any partition.
@@ -307,6 +313,22 @@ impl Groups {
             group.confirmations.logged(node, event);
             group.oracle.logged(at, node, event);
         });
+    }
+
+    /// Clusters that were founded separately are one as soon as each of their nodes knows all others.
+    fn note_meeting(&mut self, node: &str, member: &str) {
+        self.meetings.entry(node.to_owned()).or_default().insert(member.to_owned());
+        let all = BTreeSet::from_iter(self.founders.iter().chain(self.meetings.values().flatten()));
+        let knows_all = |node: &&String| {
+            self.meetings
+                .get(*node)
+                .is_some_and(|known| all.iter().all(|it| it == node || known.contains(*it)))
+        };
+        if all.iter().all(knows_all) {
+            for (number, group) in self.groups.iter_mut().enumerate() {
+                group.oracle.majorities.reunite(number == 0);
+            }
+        }
     }
 
     /// The disks begin with GC watermarks up to this time. Writes must be later, whatever their node's clock shows.
@@ -342,7 +364,7 @@ impl Groups {
 
     /// A node left its cluster. It has handed off its partitions before, so all promises about them stay.
     pub fn left(&mut self, node: &str) {
-        self.each_in(node, PartitionId::UNPLACED, |group| group.oracle.departed());
+        self.each_in(node, PartitionId::UNPLACED, |group| group.oracle.left());
     }
 
     /// See [`Oracle::restarted`].

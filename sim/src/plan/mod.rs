@@ -19,6 +19,7 @@ pub(crate) mod features;
 pub(crate) mod fleet;
 pub(crate) mod own_writes;
 pub mod kinds;
+pub(crate) mod lifecycle;
 mod materialise;
 mod mixed;
 mod modes;
@@ -90,6 +91,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
         damage::NAME => Some(|seed| drawn(damage::damage_run, seed)),
         fleet::NAME => Some(|seed| drawn(fleet::fleet_run, seed)),
+        lifecycle::NAME => Some(|seed| drawn(lifecycle::lifecycle_run, seed)),
         own_writes::NAME => Some(|seed| drawn(own_writes::own_writes_run, seed)),
         queues::NAME => Some(|seed| drawn(queues::queues_run, seed)),
         turns::NAME => Some(|seed| drawn(turns::turns_run, seed)),

@@ -28,15 +28,16 @@ struct SweepShare {
 
 /// Variations get half. The rest follows the finds of `sim measure`, with a floor for each kind: the sample is small, and some kinds
 /// are alone in playing their subject.
-const SHARES: [SweepShare; 18] = [
+const SHARES: [SweepShare; 19] = [
     SweepShare { name: variations::NAME, percent: 50, millis: 75 },
-    SweepShare { name: RANDOM_DENSE, percent: 10, millis: 450 },
+    SweepShare { name: RANDOM_DENSE, percent: 8, millis: 450 },
     SweepShare { name: RANDOM_COLLECTIONS, percent: 6, millis: 270 },
     SweepShare { name: RANDOM_MIXED, percent: 7, millis: 500 },
     SweepShare { name: service::NAME, percent: 3, millis: 400 },
     SweepShare { name: RANDOM_TINY, percent: 3, millis: 110 },
     SweepShare { name: RANDOM, percent: 3, millis: 400 },
     SweepShare { name: RANDOM_PLACEMENT, percent: 4, millis: 700 },
+    SweepShare { name: super::lifecycle::NAME, percent: 2, millis: 150 },
     SweepShare { name: damage::NAME, percent: 2, millis: 250 },
     SweepShare { name: queues::NAME, percent: 2, millis: 1300 },
     SweepShare { name: fleet::NAME, percent: 2, millis: 3000 },

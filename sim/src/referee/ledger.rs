@@ -137,7 +137,7 @@ impl KeyLedger {
             if new.is_empty() {
                 self.removed = self.removed.max(Some(gone.stamp));
                 disk.emptied_at = moment;
-            } else if matches!(gone.causality, Causality::Replaces(_))
+            } else if gone.causality.replaced_dots().is_some()
                 && is_lasting(gone)
                 && new.iter().all(|version| version.stamp > gone.stamp)
             {

@@ -48,6 +48,8 @@ pub(crate) struct Referee {
     pub(super) lowest_level: Option<ClusterLevel>,
     /// The last moment at which a node has stored a row at a level without marks.
     pub(super) unmarked_at: u64,
+    /// The same for a level at which equal values do not share their votes.
+    pub(super) without_value_votes_at: u64,
     /// The highest cluster level at which a node has written a vote result.
     pub(super) highest_level: Option<ClusterLevel>,
     /// By node, the last moment at which it started at a level that stores no ballots.

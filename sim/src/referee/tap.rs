@@ -261,6 +261,9 @@ impl TurnTap {
         if level.is_some_and(|level| level < ClusterLevel::TENTH) {
             referee.unmarked_at = referee.moment;
         }
+        if level.is_some_and(|level| level < ClusterLevel::ELEVENTH) {
+            referee.without_value_votes_at = referee.moment;
+        }
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));

@@ -1,4 +1,4 @@
-//! VOTE: of several values with one timestamp, the one that most members had first wins. The oldest author wins a tie.
+//! VOTE: of several values with one timestamp, the one that most members had first wins, whoever has written it. The oldest author wins a tie.
 //! A member that had no value before the sides met has no vote.
 
 use std::cmp::Reverse;
@@ -26,6 +26,8 @@ enum MemberVote {
 struct Ballots<'a> {
     values: Vec<&'a LedgerVersion>,
     votes: Vec<MemberVote>,
+    /// Whether equal values share their votes, as from cluster level 11 on.
+    by_value: bool,
 }
 
 impl Referee {
@@ -71,7 +73,7 @@ impl Referee {
         // A mark precedes its poll, so it may be wrong. If it is right, it counts as judged.
         let is_mark = result.votes == 1 && has_marks;
         let Some(ledger) = self.keys.get(key) else { return };
-        let mut ballots = Ballots::at(ledger, result.stamp);
+        let Some(mut ballots) = self.ballots_at(ledger, result.stamp) else { return };
         let Some(since) = ballots.values.iter().map(|known| known.born).min() else { return };
         // A resync gives a value a second dot.
         if ledger.upset_at >= since || ballots.values.iter().any(|known| known.write != known.version.dot) {
@@ -115,7 +117,7 @@ impl Referee {
                 ledger.versions.values().filter(|known| known.version.stamp >= held.stamp).collect();
             let is_plain =
                 |it: &Version| it.stamp == held.stamp && !it.tombstone && it.causality == Causality::None;
-            let mut ballots = Ballots::at(ledger, held.stamp);
+            let Some(mut ballots) = self.ballots_at(ledger, held.stamp) else { continue };
             if held.tombstone && self.lowest_level >= Some(ClusterLevel::TENTH) && self.counts_votes {
                 let is_undisturbed =
                     rivals.iter().all(|known| known.born > self.upset_at.max(ledger.upset_at));
@@ -137,13 +139,24 @@ impl Referee {
                 ballots.votes.push(MemberVote::For(marked.dot));
             }
             let leader = ballots.leader();
-            let can_overtake =
-                |value: &Version| value.dot != leader.dot && ballots.can_beat(value, absent, leader);
+            let can_overtake = |value: &Version| {
+                ballots.equals(leader.dot).all(|it| it.dot != value.dot)
+                    && ballots.can_beat(value, absent, leader)
+            };
             let is_open = held.votes <= 1 && absent > 0 && ballots.values().any(can_overtake);
             let fault = ballots.fault(held, voters.len()).filter(|_| is_undisturbed && !is_open);
             findings.extend(fault.map(|text| Finding::of_key(VOTE, key, text)));
         }
         findings
+    }
+
+    /// `None` if some values are equal, and the level may have changed the way in which they count.
+    fn ballots_at<'a>(&self, ledger: &'a KeyLedger, stamp: Stamp) -> Option<Ballots<'a>> {
+        let by_value = self.highest_level >= Some(ClusterLevel::ELEVENTH);
+        let ballots = Ballots { by_value, ..Ballots::at(ledger, stamp) };
+        let has_equals = ballots.values().any(|value| ballots.equals(value.dot).count() > 1);
+        let may_predate_level = ballots.values.iter().any(|known| known.born <= self.without_value_votes_at);
+        (!has_equals || !may_predate_level).then_some(ballots)
     }
 
     /// A member votes for the first version that it had, unless all its peers had announced all rivals by then.
@@ -182,22 +195,41 @@ impl<'a> Ballots<'a> {
     /// The values that clients have written with this timestamp, without votes.
     fn at(ledger: &'a KeyLedger, stamp: Stamp) -> Ballots<'a> {
         let is_rival = |known: &&LedgerVersion| (known.version.stamp, known.version.votes) == (stamp, 0);
-        Ballots { values: ledger.versions.values().filter(is_rival).collect(), votes: Vec::new() }
+        Ballots {
+            values: ledger.versions.values().filter(is_rival).collect(),
+            votes: Vec::new(),
+            by_value: false,
+        }
     }
 
     fn values(&self) -> impl Iterator<Item = &'a Version> {
         self.values.iter().map(|known| &known.version)
     }
 
+    /// The writes that share their votes with this one, including itself.
+    fn equals(&self, write: Dot) -> impl Iterator<Item = &'a Version> {
+        let own = self.values().find(|value| value.dot == write).filter(|_| self.by_value);
+        let is_equal = move |it: &Version| {
+            own.is_some_and(|own| (&own.value, &own.content_type) == (&it.value, &it.content_type))
+        };
+        self.values().filter(move |value| value.dot == write || is_equal(value))
+    }
+
     /// The number of votes that a value is sure to have.
     fn least(&self, value: &Version) -> usize {
-        self.votes.iter().filter(|vote| **vote == MemberVote::For(value.dot)).count()
+        let is_for = |vote: &&MemberVote| self.equals(value.dot).any(|it| **vote == MemberVote::For(it.dot));
+        self.votes.iter().filter(is_for).count()
     }
 
     /// The number of votes that a value can have.
     fn most(&self, value: Dot) -> usize {
-        let possible = [MemberVote::For(value), MemberVote::MaybeFor(value), MemberVote::Unknown];
-        self.votes.iter().filter(|vote| possible.contains(vote)).count()
+        let is_possible = |vote: &&MemberVote| match **vote {
+            MemberVote::For(dot) | MemberVote::MaybeFor(dot) => {
+                dot == value || self.equals(value).any(|it| it.dot == dot)
+            }
+            MemberVote::Unknown => true,
+        };
+        self.votes.iter().filter(is_possible).count()
     }
 
     /// Whether `one` can beat `other`, if it gets `more` votes.
@@ -220,7 +252,7 @@ impl<'a> Ballots<'a> {
     fn fault(&self, held: &Version, members: usize) -> Option<String> {
         let (winner, right) = (held.vote_winner.unwrap_or(held.dot), self.leader());
         let (won, lost, count) = (ValueText(&held.value), ValueText(&right.value), self.least(right));
-        (!self.possible_winners().any(|dot| dot == winner))
+        (!self.possible_winners().any(|dot| self.equals(dot).any(|it| it.dot == winner)))
             .then(|| format!("{won} won instead of {lost}, which {count} of {members} members had first"))
     }
 }

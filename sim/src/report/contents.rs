@@ -34,6 +34,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::StepEnd(_)
         | Message::Refuse(_)
         | Message::VoteReply(_)
+        | Message::ValueVote(..)
         | Message::SyncOpen(_)
         | Message::SyncEqual(_)
         | Message::GcWatermarksRequest(_)

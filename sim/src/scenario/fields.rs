@@ -81,7 +81,7 @@ pub const FIELDS: &[Field] = &[
     field("cluster", "config", "{ sync_interval: 2s }", "see below", "configuration of all nodes"),
     field("config", "probe_interval", "200ms", "200ms", "time between two probes"),
     field("config", "suspect_timeout", "1s", "1s", "time that a suspect has to refute a suspicion"),
-    field("config", "forget_after", "30s", "30 days", "downtime after which a majority forgets a member"),
+    field("config", "forget_after", "30s", "never", "downtime after which a majority forgets a member"),
     field(
         "config",
         "gossip_interval",

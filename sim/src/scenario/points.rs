@@ -100,7 +100,7 @@ fn name_of(message: &Message) -> Option<&'static str> {
         Message::Step(_) => Some("step"),
         Message::StepEnd(_) => Some("step-end"),
         Message::VoteRequest(_) => Some("vote-request"),
-        Message::VoteReply(_) => Some("vote-reply"),
+        Message::VoteReply(_) | Message::ValueVote(..) => Some("vote-reply"),
         Message::MemberTable(_) => Some("member-table"),
         Message::Gossip(_) => Some("gossip"),
         Message::ProbeRequest(_) => Some("probe-request"),

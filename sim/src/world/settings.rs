@@ -43,8 +43,11 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
         let id = NodeId::new(name).expect("the parser checks names");
         // Nodes that join later are no seed nodes.
         let seeds = addresses.iter().take(scenario.nodes.len()).enumerate();
-        let is_seed =
-            |other: usize| other != node && (!sites.are_used() || sites.dials(name, &scenario.nodes[other]));
+        // The first nodes share one list, as with one file for all. A single node needs none.
+        let is_seed = |other: usize| match sites.are_used() {
+            true => other != node && sites.dials(name, &scenario.nodes[other]),
+            false => other != node || scenario.nodes.len() > 1,
+        };
         let seeds = seeds.filter(|(other, _)| is_seed(*other)).map(|(_, seed)| seed.clone()).collect();
         let mut settings = Settings::new(id, addresses[node].clone(), seeds);
         let mut base = short_timing(SCRUB_INTERVAL.max(scenario.end() / SCRUBS_MAX));
@@ -53,6 +56,8 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
                 scrub_interval: base.scrub_interval.map(|interval| interval * 10),
                 ..Timing::default()
             };
+            // Sites have a secret or certificates.
+            settings.expects_peers = true;
             settings.linking = if sites.metered.contains(name) { Linking::Metered } else { Linking::Piped };
         }
         settings.timing = timing(&scenario.config, base);
@@ -130,7 +135,7 @@ fn short_timing(scrub_interval: Duration) -> Timing {
         retry_max: Duration::from_secs(2),
         silence_max: Duration::from_secs(1),
         vote_max: Duration::from_secs(1),
-        forget_after: Duration::from_secs(30 * 24 * 3600),
+        forget_after: Timing::default().forget_after,
         throttle_delay: Duration::from_millis(5),
         // Faults and clients must meet copies that are under way.
         throttles_every_copy: true,
@@ -152,7 +157,7 @@ fn timing(config: &NodeConfig, base: Timing) -> Timing {
         suspect_timeout: config.suspect_timeout.unwrap_or(base.suspect_timeout),
         sync_interval: config.sync_interval.unwrap_or(base.sync_interval),
         catchup_interval: config.catchup_interval.unwrap_or(base.catchup_interval),
-        forget_after: config.forget_after.unwrap_or(base.forget_after),
+        forget_after: config.forget_after.or(base.forget_after),
         tombstone_grace: config.tombstone_grace.unwrap_or(base.tombstone_grace),
         ..base
     }

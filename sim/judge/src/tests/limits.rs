@@ -49,6 +49,12 @@ fn a_lost_disk_excuses_only_the_writes_that_it_alone_had() {
 fn only_the_loss_of_a_member_with_the_write_excuses_a_majority_read() {
     Story::lww().put_on(A, "v", 2).wipe(B).read(C, true, "").needs(Limit::MajorityLost);
     Story::lww().isolate(C).put_on(A, "v", 2).wipe(C).read(B, true, "").breaks(Rule::MajorityRead);
+
+    let left = |has_handed_over| {
+        Story::lww().put_on(A, "v", 2).event(Event::Left { node: A, has_handed_over }).read(C, true, "")
+    };
+    left(false).needs(Limit::MajorityLost);
+    left(true).breaks(Rule::MajorityRead);
 }
 
 #[test]
@@ -56,6 +62,16 @@ fn an_earlier_write_wins_only_if_the_later_one_had_not_seen_it() {
     let story = Story::lww().skew(A, 30).put(A, "early");
     story.clone().put(B, "late").settle().get(C, "early").needs(Limit::ClockAhead);
     story.get(B, "early").put(B, "late").settle().get(C, "early").breaks(Rule::LastWriter);
+
+    let stamp = Some(Stamp(u64::MAX / 2, 0));
+    let from_nowhere = Outcome::Stored { stamp, copies: 1, is_majority: false };
+    let story = Story::lww().write_with(
+        A,
+        Change::Put(bytes("early"), Lifetime::Forever),
+        Context::None,
+        from_nowhere,
+    );
+    story.put(B, "late").settle().get(C, "early").breaks(Rule::LastWriter);
 }
 
 #[test]
@@ -86,9 +102,15 @@ fn an_undeleted_key_is_orphaned_only_without_evidence() {
 #[test]
 fn a_deleted_value_returns_only_after_a_documented_cause() {
     let end = |story: Story| story.settle().get(A, "v");
-    end(value_and_delete(Story::lww()).event(Event::KeptWithoutEvidence(C)))
+    end(value_and_delete(Story::lww()).event(Event::KeptWithoutEvidence(C, Some(bytes("k")))))
         .needs(Limit::KeptWithoutEvidence);
-    end(value_and_delete(Story::lww().event(Event::KeptWithoutEvidence(C)))).breaks(Rule::StaysDeleted);
+    end(value_and_delete(Story::lww().event(Event::KeptWithoutEvidence(C, Some(bytes("k"))))))
+        .breaks(Rule::StaysDeleted);
+    let kept = |key: Option<&str>| {
+        end(value_and_delete(Story::lww()).event(Event::KeptWithoutEvidence(C, key.map(bytes))))
+    };
+    kept(None).needs(Limit::KeptWithoutEvidence);
+    kept(Some("other")).breaks(Rule::StaysDeleted);
 
     end(value_and_delete(Story::lww().without_evidence()).event(Event::Imported(C))).needs(Limit::OldImport);
     end(value_and_delete(Story::lww()).event(Event::Imported(C))).breaks(Rule::StaysDeleted);
@@ -113,6 +135,9 @@ fn only_a_renewal_at_a_removed_member_may_be_lost() {
     };
     story(C).needs(Limit::RemovedRenewal);
     story(B).breaks(Rule::LongestLife);
+
+    let renewed = Story::lww().write(A, Change::Put(bytes("v"), seconds(20)), 3).event(Event::Resyncs(C));
+    renewed.isolate(C).renew(C, Lifetime::Forever).wait(60).settle().get(A, "").needs(Limit::Orphaned);
 }
 
 #[test]

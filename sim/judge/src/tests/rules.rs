@@ -288,3 +288,40 @@ fn each_read_of_a_long_history_is_judged_within_its_steps() {
         (0..3_000).fold(Story::new(policy), round).settle().get(B, "2999").passes();
     }
 }
+
+#[test]
+fn a_node_with_an_empty_disk_calls_no_key_of_its_cluster_absent() {
+    let story = |listens_for: Option<u64>| {
+        let written =
+            Story::lww().put_on(A, "v", 3).event(Event::Stopped(C)).wipe(C).event(Event::Started(C));
+        let mut story = written.wait(0);
+        let (started, _) = *story.history.events.last().unwrap();
+        let listens_for = listens_for.map(std::time::Duration::from_secs);
+        story.history.events.push((started, Event::BeganEmpty { node: C, listens_for }));
+        story
+    };
+    story(None).wait(60).get(C, "").breaks(Rule::NewNode);
+    story(None).get(C, "v").passes();
+    story(Some(3)).get(C, "").breaks(Rule::NewNode);
+    story(Some(3)).read(C, true, "").breaks(Rule::MajorityRead);
+    story(Some(3)).event(Event::Met(C, A)).wait(60).get(C, "").breaks(Rule::NewNode);
+    story(Some(3)).wait(60).get(C, "").needs(Limit::StaleRead);
+}
+
+#[test]
+fn writes_of_a_former_policy_keep_their_order() {
+    for (policy, rule) in [(Policy::Siblings, Rule::ContextReplaces), (NETWORK, Rule::LastWriter)] {
+        let former = |story: Story, node, value: &str, millis| {
+            let outcome = Outcome::Stored { stamp: Some(Stamp(millis, 0)), copies: 1, is_majority: false };
+            story.write_with(
+                node,
+                Change::Put(bytes(value), Lifetime::Forever),
+                Context::FormerPolicy,
+                outcome,
+            )
+        };
+        let story = former(former(Story::new(policy).isolate(A), A, "old", 1), B, "new", 2).settle();
+        story.clone().get(C, "new").passes();
+        story.get(C, "old").breaks(rule);
+    }
+}

@@ -10,9 +10,9 @@ use reknit::storage::{Read, StorageError, rows};
 use super::content::{KeyContent, ModelElement};
 use super::pops::PopLedger;
 use super::redis::{ANY_ID, ModelRedis, keys_of, without_place};
-use crate::check::Finding;
 use crate::check::promises::{COST, MERGE, QUEUE};
 use crate::check::refusals::only_adds;
+use crate::check::{Finding, census};
 use crate::referee::state::Referee;
 use crate::scenario::calls::{uses_item, without_scripts};
 
@@ -38,6 +38,8 @@ pub(crate) struct DiskView {
     pub complete: BTreeSet<PartitionId>,
     /// Whether a repair has left rows that wait for a peer.
     pub is_outdated: bool,
+    /// Whether it is a copy that knows no member of a quorum. It is then cut off, even without a fault.
+    pub seeks_cluster: bool,
     pub rows_read: usize,
     /// Whether the input was no procedure.
     pub is_for_request: bool,
@@ -50,9 +52,6 @@ struct WatchedCall {
     moments: Vec<CallMoment>,
     /// The times of nodes without the keys. Such a node fetches strings, and counts deadlines by its own clock.
     times_elsewhere: BTreeSet<u64>,
-    node: usize,
-    /// Whether a pop was waiting for one of its keys at its node when it began.
-    stands_behind_another: bool,
 }
 
 /// A moment at which a node may have run a call.
@@ -72,13 +71,6 @@ struct CallMoment {
     is_request: bool,
 }
 
-impl WatchedCall {
-    fn waits_for_item(&self) -> bool {
-        const BLOCKING: [&str; 6] = ["BLPOP", "BRPOP", "BLMOVE", "BRPOPLPUSH", "BZPOPMIN", "BZPOPMAX"];
-        matches!(&self.commands[..], [only] if BLOCKING.contains(&only[0].as_str()))
-    }
-}
-
 impl DiskView {
     pub fn read(disk: &dyn Read, wall: WallTime) -> Result<DiskView, StorageError> {
         let millis = rows::identity(disk)?.map_or(0, |it| it.high_water.millis).max(wall.0);
@@ -91,13 +83,14 @@ impl DiskView {
                 view.complete.insert(partition);
             }
         }
+        view.seeks_cluster = census::seeks_cluster(disk)?;
         Ok(view)
     }
 }
 
 impl Referee {
     /// A client sends commands.
-    pub fn call_began(&mut self, id: u64, node: usize, commands: &[Vec<String>]) {
+    pub fn call_began(&mut self, id: u64, commands: &[Vec<String>]) {
         // Of a worker's commands, only the pop counts.
         let commands = without_scripts(&commands[..commands.len() - usize::from(uses_item(commands))]);
         let names = commands.iter().flat_map(|words| keys_of(words));
@@ -105,17 +98,8 @@ impl Referee {
         // One Redis is no model of siblings and histories.
         let keys = keys.map(|named| named.filter(|(_, key)| !self.policies.of(key).keeps_concurrent()));
         if let Some(keys) = keys.collect::<Option<BTreeMap<_, _>>>().filter(|keys| !keys.is_empty()) {
-            let is_before = |open: &WatchedCall| {
-                open.node == node
-                    && open.waits_for_item()
-                    && open.keys.keys().any(|name| keys.contains_key(name))
-            };
-            let stands_behind_another = self.calls.open.values().any(is_before);
-            let (moments, times_elsewhere) = Default::default();
-            self.calls.open.insert(
-                id,
-                WatchedCall { commands, keys, moments, times_elsewhere, node, stands_behind_another },
-            );
+            let call = WatchedCall { commands, keys, moments: Vec::new(), times_elsewhere: BTreeSet::new() };
+            self.calls.open.insert(id, call);
         }
     }
 
@@ -126,12 +110,13 @@ impl Referee {
             return;
         }
         let mut open = std::mem::take(&mut self.calls.open);
-        for WatchedCall { commands, keys, moments, times_elsewhere, .. } in open.values_mut() {
+        for WatchedCall { commands, keys, moments, times_elsewhere } in open.values_mut() {
             let before = ModelRedis { keys: self.contents(node, keys, now), now, ..ModelRedis::default() };
             let is_known = |(name, key): (&String, &Key)| {
                 disk.complete.contains(&self.processes[&node].rules.partition_of(key.as_bytes()))
                     || before.keys[name].string.is_some()
-                    || self.calls.were_apart && takes_part(commands, name, &before.keys[name])
+                    || (self.calls.were_apart || disk.seeks_cluster)
+                        && takes_part(commands, name, &before.keys[name])
                     || before.keys[name].type_name() == "none" && self.has_replaced(node, key)
             };
             if !keys.iter().any(is_known) {
@@ -219,8 +204,6 @@ impl Referee {
         });
         let keys = call.keys.keys().map(|name| (name.clone(), KeyContent::default())).collect();
         let mut is_judged = ModelRedis { keys, ..ModelRedis::default() }.run(&call.commands).is_some();
-        // Waiting pops are served in order, so one may time out before it has had its turn.
-        is_judged &= !(reply == "(nil)" && call.waits_for_item() && call.stands_behind_another);
         let mut faults = Vec::new();
         let key = call.keys.values().next()?;
         for moment in call.moments.iter().cloned().chain(fetched) {

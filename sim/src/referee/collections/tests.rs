@@ -41,7 +41,7 @@ fn two_nodes() -> Referee {
 }
 
 fn pop(referee: &mut Referee, node: usize, now: u64, reply: &str, removes: bool) -> Option<&'static str> {
-    referee.call_began(1, 0, &[vec!["LPOP".into(), "k".into()]]);
+    referee.call_began(1, &[vec!["LPOP".into(), "k".into()]]);
     referee.work_began(
         node,
         now,

@@ -54,7 +54,10 @@ impl Played {
         let (facts, shown, rules) = self.ending();
         let text = replay::scenario(&facts, &self.recording.log.cast, &ReplayOptions::default()).unwrap();
         let (_, shown_again, rules_again) = play(&text).ending();
-        assert_eq!((shown_again, rules_again), (shown, rules), "{text}");
+        // The order of siblings follows their origins, which are random.
+        let values =
+            |shown: &str| std::collections::BTreeSet::from_iter(shown.split(" and ").map(str::to_owned));
+        assert_eq!((values(&shown_again), rules_again), (values(&shown), rules), "{text}");
     }
 }
 

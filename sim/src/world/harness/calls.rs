@@ -103,7 +103,7 @@ impl Harness {
             // A copy belongs to another cluster, whose disks the referee does not follow.
             let is_followed = self.has_collections && self.nodes[node].copy.is_none();
             if let (CallKind::Redis(commands), true) = (&call.kind, is_followed) {
-                self.referee.lock().call_began(id, node, commands);
+                self.referee.lock().call_began(id, commands);
                 self.histories.call_began(id, at, &self.nodes[node].settings.id, commands);
             }
             self.witness_call(at, node, id, &call.kind);

@@ -59,6 +59,8 @@ pub struct SimNode {
     pub(super) was_cloned: bool,
     /// Whether the node has begun its bootstrap and not ended it.
     pub(super) is_bootstrapping: bool,
+    /// Whether it has begun with an empty disk, and has neither finished a copy nor entered a quorum since.
+    pub(super) is_new: bool,
     /// Number of starts so far.
     pub starts: u64,
     pub started_at: Duration,
@@ -129,6 +131,7 @@ impl SimNode {
             was_disk_replaced: false,
             was_cloned: false,
             is_bootstrapping: false,
+            is_new: false,
             starts: 0,
             started_at: Duration::ZERO,
             busy_until: Duration::ZERO,

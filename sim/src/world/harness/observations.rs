@@ -22,6 +22,7 @@ use crate::oracle::groups::CollectedDots;
 use crate::random::{self, nanos};
 use crate::scenario::Boundary;
 use crate::trace::{TraceEvent, level_word};
+use crate::world::order::Order;
 
 /// The check WIRE encodes and decodes one in this many messages.
 const WIRE_CHECK_EVERY: u64 = 32;
@@ -51,7 +52,9 @@ impl Harness {
         // The checks of the cluster do not concern the nodes of a copy.
         sim_node.is_removed = sim_node.copy.is_some();
         let restored = sim_node.copy.as_mut().and_then(|copy| copy.rows.take());
-        self.witness_start(at, node);
+        self.nodes[node].is_new |= self.witness.has_empty_disk(node);
+        let earlier = self.disk_of_earlier_release(node).filter(|_| !has_past);
+        self.witness_start(at, node, earlier.is_some());
         self.identities.start(self.seed, node, &self.nodes[node]);
         let SimNode { starts: start, name, settings, .. } = &self.nodes[node];
         let start = *start;
@@ -68,21 +71,22 @@ impl Harness {
         let rng = random::bytes(self.seed, &format!("node/{name}/start/{start}"));
         let mut settings = settings.clone();
         if self.is_last_and_knows_nobody(node) {
-            // Its partitions would wait for a seed node for good, so the operator takes these out of its file.
+            // It would wait for a seed node for good, so the operator takes these out of its file.
             settings.seeds.clear();
         }
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
-        NodeStart { settings, rng, past: past.or(restored) }
+        NodeStart { settings, rng, past: past.or(restored).or(earlier) }
     }
 
-    /// Whether all other nodes of a cluster with placement rules have left, and the disk of this one does not tell so.
+    /// Whether all other nodes have left, the disk of this one does not tell so, and it or its partitions would wait for them.
     fn is_last_and_knows_nobody(&self, node: usize) -> bool {
         let mut others = (0..self.nodes.len()).filter(|other| *other != node);
         let is_gone =
             |other: usize| self.nodes[other].power == NodePower::Left || self.nodes[other].leaves_at_once;
-        self.oracle.has_rules()
+        let settings = &self.nodes[node].settings;
+        (self.oracle.has_rules() || !settings.seeds.contains(&settings.address))
             && others.all(|other| is_gone(other) && !self.levels.known.contains(&(node, other)))
     }
 
@@ -244,6 +248,10 @@ impl Harness {
     fn event_logged(&mut self, at: Duration, node: usize, event: &Event) {
         if matches!(event.name, "bootstrap-started" | "bootstrap-finished") {
             self.nodes[node].is_bootstrapping = event.name == "bootstrap-started";
+        }
+        let has_cluster = matches!(event.name, "bootstrap-finished" | "quorum-founded" | "quorum-joined");
+        if has_cluster && std::mem::take(&mut self.nodes[node].is_new) {
+            self.witness(at, node, reknit_judge::Event::HasAllData(node));
         }
         if event.name == "garbage-collected" {
             self.collections.unshown.entry(node).or_insert(at);
@@ -457,7 +465,7 @@ impl Harness {
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
         self.note_end_of_process(node);
-        let has_handed_over = self.nodes[node].is_leaving;
+        let has_handed_over = self.nodes[node].is_leaving || self.nodes[node].leaves_at_once;
         self.witness(at, node, reknit_judge::Event::Left { node, has_handed_over });
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
@@ -465,6 +473,12 @@ impl Harness {
         self.referee.lock().upset();
         self.trace.record(at, Some(node), &TraceEvent::Left);
         self.lose_requests(at, node);
+        for other in 0..self.nodes.len() {
+            let waits = self.nodes[other].is_new && !self.nodes[other].settings.seeds.is_empty();
+            if waits && self.is_on(other) && self.is_last_and_knows_nobody(other) {
+                self.orders.extend([Order::Crash(other, Boundary::BetweenTurns), Order::Start(other)]);
+            }
+        }
     }
 
     /// The disk of a node now holds `records`. `others` contains the records of all other disks, each with the number

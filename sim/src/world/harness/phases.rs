@@ -292,7 +292,8 @@ impl Harness {
         }
         // A restored node that is left alone may wait for the rest of its resync, and has nobody to tell it of a departure.
         let is_alone = self.judged_nodes().len() == 1;
-        let waits = |node: &SimNode| node.is_bootstrapping || is_alone && node.was_disk_replaced;
+        let waits =
+            |node: &SimNode| node.is_bootstrapping || node.is_new || is_alone && node.was_disk_replaced;
         let waiting = self.judged_nodes().into_iter().filter(|node| waits(&self.nodes[*node]));
         for node in waiting.collect::<Vec<_>>() {
             self.remove_missed_departures(at, node);

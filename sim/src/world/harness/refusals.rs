@@ -103,12 +103,14 @@ impl Harness {
         let (counts, rules_of) = (self.links.counts, |node: usize| &self.nodes[node].placement.placement);
         let is_full = |node: &usize| self.full_since(*node, began).is_some();
         let is_read_only = |node: &usize| self.nodes[*node].settings.mode == Mode::ReadOnly;
+        let is_away = |node: usize| is_silent(node) || is_cut(node) != [false; 2];
+        let may_miss_seed = self.nodes[asked].is_new && (0..self.nodes.len()).any(is_away);
         Reasons {
             is_read_only: is_read_only(&asked) || is_placed && reached.iter().any(is_read_only),
             is_full: reached.iter().any(is_full) || self.nodes[asked].is_crash_armed,
-            lacks_data: self.nodes[asked].is_bootstrapping || self.collections.has_resynced,
+            lacks_data: self.nodes[asked].is_bootstrapping || may_miss_seed || self.collections.has_resynced,
             is_alone: reached == [asked],
-            is_disturbed: members.clone().any(|node| is_silent(node) || is_cut(node) != [false; 2])
+            is_disturbed: members.clone().any(is_away)
                 || counts.lost + counts.corrupted + counts.tail > 0
                 || self.scenario.sites.are_used()
                 || past().any(is_slowed),

@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Key, Placement, Reply, Request};
+use reknit::model::{ClusterLevel, Key, Placement, Reply, Request};
 use reknit::node::Event as LoggedEvent;
 use reknit_judge::{Action, Context, Event, History, NewDisk, Operation};
 
@@ -61,6 +61,9 @@ enum WitnessedQuestion {
     Call(CallKind),
 }
 
+/// A node among its own seed nodes listens for six probe intervals, by a timer that may run a little fast.
+const LISTENING_PROBES: u32 = 5;
+
 impl RunWitness {
     pub fn of(scenario: &Scenario, settings: &reknit::node::Settings) -> RunWitness {
         let history = History {
@@ -69,6 +72,11 @@ impl RunWitness {
             events: pace::disturbances(scenario),
         };
         RunWitness { history, ..RunWitness::default() }
+    }
+
+    /// Whether a node has not started since its disk was created or wiped.
+    pub fn has_empty_disk(&self, node: usize) -> bool {
+        !self.used_disks.contains(&node)
     }
 
     fn add(
@@ -123,21 +131,30 @@ impl Harness {
         self.witness_time(at);
     }
 
-    pub(super) fn witness_start(&mut self, at: Duration, node: usize) {
+    pub(super) fn witness_start(&mut self, at: Duration, node: usize, is_of_earlier_release: bool) {
         if self.has_sites() && self.witness.used_disks.is_empty() {
             self.witness_cuts(at);
         }
         self.witness_time(at);
         self.witness(at, node, Event::Started(node));
         let settings = &self.nodes[node].settings;
-        // Such a node begins at its highest level, and logs no rise.
-        let is_founder = settings.seeds.iter().all(|seed| *seed == settings.address);
-        let level = settings.level_max.number();
-        // An aged disk is that of the last member of a cluster.
-        let is_aged = self.scenario.disks.past_starts > 0;
-        if self.witness.used_disks.insert(node) && (is_founder || is_aged) {
-            self.witness(at, node, Event::Founded(node));
+        let is_single = settings.seeds.is_empty() && !settings.expects_peers;
+        let is_own_seed = settings.seeds.is_empty() || settings.seeds.contains(&settings.address);
+        let listens_for = match (is_single, is_own_seed) {
+            (true, _) => Some(Duration::ZERO),
+            (false, true) => Some(settings.timing.probe_interval * LISTENING_PROBES),
+            (false, false) => None,
+        };
+        let level = if is_of_earlier_release { ClusterLevel::FIRST } else { ClusterLevel::OF_EMPTY_DISK };
+        let level = level.min(settings.level_max).number();
+        if self.witness.used_disks.insert(node) {
+            // An aged disk is that of the last member of a cluster.
+            let is_aged = self.scenario.disks.past_starts > 0;
+            if is_single || is_aged {
+                self.witness(at, node, Event::Founded(node));
+            }
             if !is_aged {
+                self.witness(at, node, Event::BeganEmpty { node, listens_for });
                 self.witness(at, node, Event::Level(node, level));
             }
         }
@@ -169,18 +186,23 @@ impl Harness {
         let has_left =
             |member: usize| self.nodes[member].is_leaving || self.nodes[member].power == NodePower::Left;
         let settings = &self.nodes[node].settings;
-        let has_seeds = settings.seeds.iter().any(|seed| *seed != settings.address);
+        let is_single = settings.seeds.is_empty() && !settings.expects_peers;
         let event = match (logged.name, self.member_in(logged)) {
-            ("member-forgotten", Some(member)) => Event::Removed(member),
+            // A removal that nobody has asked for excuses nothing.
+            ("member-forgotten", Some(member)) if asks_for_removals(&self.scenario) => Event::Removed(member),
             // The clone of a disk removes its old name.
             ("member-left", Some(member)) if !has_left(member) => Event::Removed(member),
+            ("left-unconfirmed", _) => Event::Removed(node),
             ("member-joined", Some(member)) => Event::Met(node, member),
             ("resync", _) => Event::Resyncs(node),
             // Nodes with seed nodes found a cluster, too, if they reach only each other. Partitions have quorums of their own.
-            ("quorum-founded", _) if has_seeds && !logged.text.starts_with("partition") => {
+            ("quorum-founded", _) if !is_single && !logged.text.starts_with("partition") => {
                 Event::Founded(node)
             }
-            ("kept-without-evidence", _) => Event::KeptWithoutEvidence(node),
+            ("kept-without-evidence", _) => match kept_key(&logged.text) {
+                Some(key) => Event::KeptWithoutEvidence(node, key),
+                None => return,
+            },
             ("level-raised" | "level-lowered", _) => Event::Level(node, super::levels::level_in(logged)),
             _ => return,
         };
@@ -204,12 +226,14 @@ impl Harness {
 
     /// A client sends a request about a key, or an import.
     pub(super) fn witness_request(&mut self, at: Duration, node: usize, id: u64, request: &Request) {
-        // The judge knows only the last policy of a key. Under an earlier one, a write may have replaced any value.
         let has_former_policy = |key: &Key| {
-            self.nodes[node].rules_at_start.policies.of(key) != self.scenario.last_policies().of(key)
+            let last = self.scenario.last_policies().of(key);
+            self.nodes[node].settings.policies.of(key).name() != last.name()
         };
         let context = match request {
-            Request::Put { key, .. } if has_former_policy(key) => answers::UNKNOWN_CONTEXT,
+            Request::Put { key, .. } | Request::Delete { key, .. } if has_former_policy(key) => {
+                Context::FormerPolicy
+            }
             _ => answers::context_of(request, &self.witness.contexts),
         };
         self.witness_asked(at, node, id, WitnessedQuestion::Request(request.clone(), context));
@@ -335,4 +359,23 @@ pub(in crate::world) fn placed_prefixes(placement: &Placement, nodes: usize) -> 
 fn is_harmless(step: &Step) -> bool {
     step.is_of_client()
         || matches!(step, Step::StopWorkload | Step::Shared(crate::scenario::SharedStep::Wait))
+}
+
+/// Whether an operator removes a member, or has set `forget_after`.
+fn asks_for_removals(scenario: &Scenario) -> bool {
+    let removes = |step: &Step| matches!(step, Step::Remove(_) | Step::Clone { .. });
+    scenario.config.forget_after.is_some() || scenario.timeline.iter().any(|timed| removes(&timed.step))
+}
+
+/// The key that an event `kept-without-evidence` names. `Some(None)` stands for more keys than the log names, and `None` for no further one.
+fn kept_key(text: &str) -> Option<Option<Bytes>> {
+    const NAMED_KEYS_MAX: u64 = 100;
+    let words = Vec::from_iter(text.split(' '));
+    if let Some(named) = words.windows(2).find(|pair| pair[1] == "stays,") {
+        let stored = Bytes::from_iter(percent_encoding::percent_decode_str(named[0]));
+        let key = Key::try_from(stored).expect("the event names a key");
+        return Some(Some(answers::bytes_of(&key.owner().unwrap_or(key))));
+    }
+    let count = words.windows(2).find(|pair| pair[0] == "kept").and_then(|pair| pair[1].parse::<u64>().ok());
+    (count.expect("the event names a key or a count") > NAMED_KEYS_MAX).then_some(None)
 }

@@ -45,11 +45,11 @@ impl RealConductor {
                 ("gossip_interval_max", timing.gossip_interval_max),
                 ("sync_interval", timing.sync_interval),
                 ("catchup_interval", timing.catchup_interval),
-                ("forget_after", timing.forget_after),
                 ("tombstone_grace", timing.tombstone_grace),
                 ("max_clock_drift", simulated.clock_drift_max),
             ];
-            times.into_iter().for_each(|(key, time)| machine.set(key, millis(time)));
+            let times = times.into_iter().chain(timing.forget_after.map(|time| ("forget_after", time)));
+            times.for_each(|(key, time)| machine.set(key, millis(time)));
             self.trace.record_detail(Duration::ZERO, None, &TraceDetail::DriftMax(simulated.clock_drift_max));
             machine.set("node_id", machine.name.clone());
             machine.set("port", machine.client.port);
@@ -136,7 +136,10 @@ impl RealConductor {
         self.testimony.note(Event::Started(node));
         if is_founder {
             self.testimony.note(Event::Founded(node));
-            self.testimony.note(Event::Level(node, level.unwrap_or(ClusterLevel::LATEST.number())));
+        }
+        if start == 1 {
+            let first = ClusterLevel::OF_EMPTY_DISK.number();
+            self.testimony.note(Event::Level(node, level.map_or(first, |held: u16| held.min(first))));
         }
         placed_prefixes(&rules.unwrap_or_default(), self.machines.len())
             .into_iter()

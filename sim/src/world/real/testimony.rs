@@ -70,7 +70,7 @@ impl RealTestimony {
             ("member-joined", Some(member), _) => Event::Met(node, member),
             ("resync", ..) => Event::Resyncs(node),
             ("quorum-founded", ..) if !text.starts_with("partition") => Event::Founded(node),
-            ("kept-without-evidence", ..) => Event::KeptWithoutEvidence(node),
+            ("kept-without-evidence", ..) => Event::KeptWithoutEvidence(node, None),
             ("level-raised" | "level-lowered", _, Some(level)) => Event::Level(node, level),
             _ => return,
         };

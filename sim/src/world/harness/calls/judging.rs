@@ -134,7 +134,7 @@ impl Harness {
     pub(super) fn note_start(&mut self, at: Duration, open: &OpenCall, disks: &dyn WorldDisks) -> CallStart {
         let scope = scope_of(&open.call.kind);
         let census = self.take_census(open.node, &scope, disks);
-        if census.asks_others() && self.calls.facts.resyncing.is_empty() {
+        if census.asks_others() && !census.is_seeking && self.calls.facts.resyncing.is_empty() {
             // The disk of a former member may keep a value that all others have deleted and garbage-collected.
             let is_permanent = |key: &Key| self.writes_of(key.as_bytes()).all(|is_lasting| is_lasting);
             let asked: Vec<&Key> =

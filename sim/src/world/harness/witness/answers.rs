@@ -39,7 +39,7 @@ pub(in crate::world) fn written_keys(action: &Action) -> Vec<&Bytes> {
 }
 
 /// The context of a read that the judge does not know.
-pub(super) const UNKNOWN_CONTEXT: Context = Context::Read(usize::MAX);
+const UNKNOWN_CONTEXT: Context = Context::Read(usize::MAX);
 
 /// The siblings that a request replaces. `contexts` has the last read of each key.
 pub(in crate::world) fn context_of(request: &Request, contexts: &BTreeMap<Key, usize>) -> Context {
