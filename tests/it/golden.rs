@@ -9,7 +9,7 @@ use ureq::http::{Request, Response};
 use crate::server::{PATIENCE, Server, command, free_port, run_node};
 
 /// The nodes in `tests/golden` that have a backup and an export.
-const NODES: [&str; 23] = [
+const NODES: [&str; 25] = [
     "format-1/alone",
     "format-2/alone",
     "format-2/partitioned",
@@ -33,6 +33,8 @@ const NODES: [&str; 23] = [
     "format-10/partitioned",
     "format-11/alone",
     "format-11/partitioned",
+    "format-12/alone",
+    "format-12/partitioned",
 ];
 
 /// Every third node, or all in CI.
