@@ -12,7 +12,7 @@ timeline:
   - 28500ms redis shop XLEN sales is 1
   - 28600ms crash shop
   - 30s restart shop
-  - 45s heal
+  - 60s heal
 
 check:
   - redis everywhere XLEN sales is 1

@@ -151,8 +151,8 @@ proptest! {
                 let mut draw = RandomRequests { rng: ChaCha8Rng::seed_from_u64(seed), exported: exported.clone() };
                 let operation = *draw.of(&operations().collect::<Vec<_>>());
                 let request = draw.request(operation, &document);
-                if request.uri().path() == "/members/leave" && placed::holds_data() == Some(false) {
-                    // A node without data would leave at once, and stop.
+                if request.uri().path() == "/members/leave" && placed::holds_data().is_some() {
+                    // A node of a pair could leave at once, and stop.
                     continue;
                 }
                 let told = format!("{request:?}");
@@ -184,11 +184,11 @@ const PROBLEM: &str = "application/problem+json";
 
 /// A node with an unreachable member, one that is down, a corrupt record and a history.
 fn bed() -> Bed {
-    let setup = BedSetup::new()
-        .with_member("node2", MemberState::Down)
-        .with_member("node3", MemberState::Alive)
-        .with_corrupt("corrupt");
-    let mut setup = setup;
+    let mut setup = BedSetup::new().with_corrupt("corrupt");
+    // The two new nodes of a pair would wait for the word of these members before they found their cluster.
+    if placed::holds_data().is_none() {
+        setup = setup.with_member("node2", MemberState::Down).with_member("node3", MemberState::Alive);
+    }
     setup.settings.policies = Policies::new([
         (b"log/".to_vec(), Policy::History(Strategy::Fail)),
         (b"cart/".to_vec(), Policy::Siblings),

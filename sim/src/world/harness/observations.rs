@@ -465,7 +465,9 @@ impl Harness {
     /// A node left its cluster, and its process ended.
     pub fn left(&mut self, at: Duration, node: usize) {
         self.note_end_of_process(node);
-        let has_handed_over = self.nodes[node].is_leaving || self.nodes[node].leaves_at_once;
+        let is_confirmed =
+            self.nodes[node].leaves_at_once && !self.event_counts.has("left-unconfirmed", node);
+        let has_handed_over = self.nodes[node].is_leaving || is_confirmed;
         self.witness(at, node, reknit_judge::Event::Left { node, has_handed_over });
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();

@@ -192,7 +192,6 @@ impl Harness {
             ("member-forgotten", Some(member)) if asks_for_removals(&self.scenario) => Event::Removed(member),
             // The clone of a disk removes its old name.
             ("member-left", Some(member)) if !has_left(member) => Event::Removed(member),
-            ("left-unconfirmed", _) => Event::Removed(node),
             ("member-joined", Some(member)) => Event::Met(node, member),
             ("resync", _) => Event::Resyncs(node),
             // Nodes with seed nodes found a cluster, too, if they reach only each other. Partitions have quorums of their own.
