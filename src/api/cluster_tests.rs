@@ -36,8 +36,7 @@ async fn an_operator_on_this_host_changes_the_members() {
     let from = "[::ffff:127.0.0.1]:4000";
     let remove = bed.send_from(from, "POST /members/remove", &[], "{\"id\":\"node2\"}").await;
     assert_eq!((remove.status.as_u16(), remove.json()), (200, json!({"status": "removed"})));
-    let members = if placed::holds_data().is_some() { 2 } else { 1 };
-    assert_eq!(bed.ask("GET /health").await.json()["member_count"], members);
+    assert_eq!(bed.ask("GET /health").await.json()["member_count"], 1);
 
     let leave = bed.ask("POST /members/leave").await;
     assert_eq!((leave.status.as_u16(), leave.json()), (200, json!({"status": "left"})));

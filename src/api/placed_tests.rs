@@ -9,6 +9,8 @@ const DIFFERENT: &[&str] = &[
     // They need a second replica that does not answer.
     "an_open_poll_shows",
     "a_write_fails_without_enough_confirmations",
+    // It needs a member that is down, and two new nodes would wait for that one before they found their cluster.
+    "an_operator_on_this_host_changes_the_members",
     // Reads of partitions do not use the reader that this test takes away.
     "reads_fail_while_the_disk_is_being_reopened",
     // `docs/redis.md` names this difference.
@@ -27,12 +29,10 @@ const OWN_DISK: &[&str] = &[
     "a_keeper_asks_once",
     "a_refused_request_changes",
 ];
-/// Tests in which the node leaves. The only node with the data cannot.
-const LEAVES: &[&str] = &["an_operator_on_this_host_changes_the_members"];
 
 #[test]
 fn a_node_that_holds_partitions_passes_the_same_tests() {
-    repeat("here", &[DIFFERENT, LEAVES].concat());
+    repeat("here", DIFFERENT);
 }
 
 #[test]

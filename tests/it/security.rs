@@ -205,7 +205,8 @@ fn a_token_goes_to_a_member_but_not_to_a_relay_at_its_address() {
 
     let explained = client.run(&["--token", &token, "explain", "k", "-o", "json"]);
     client.ok(&["--token", &token, "explain", "k", "--partial"]);
-    client.ok(&["--token", &token, "backup", "--cluster", "file"]);
+    // It needs no visit once the hub knows that it has all writes of that member.
+    eventually("a whole backup", || client.code(&["--token", &token, "backup", "--cluster", "file"]) == 0);
 
     assert_eq!(explained.status.code(), Some(7));
     let rows: Vec<serde_json::Value> = serde_json::from_slice(&explained.stdout).unwrap();
