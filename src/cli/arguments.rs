@@ -51,7 +51,7 @@ pub struct Arguments {
     pub nodes: Vec<String>,
     /// Bearer token; other users can see arguments, so prefer the variable or --token-file [env:
     /// REKNIT_TOKEN]
-    #[arg(long, value_name = "TOKEN", global = true)]
+    #[arg(long, value_name = "TOKEN", global = true, allow_hyphen_values = true)]
     pub token: Option<String>,
     /// File with the bearer token [env: REKNIT_TOKEN_FILE; REKNIT_TOKEN has precedence]
     #[arg(long, value_name = "FILE", conflicts_with = "token", global = true)]
