@@ -12,7 +12,7 @@ timeline:
   - 28500ms redis shop XLEN sales is 1
   - 28600ms crash shop
   - 30s restart shop
-  - 60s heal
+  - 45s heal
 
 check:
   - redis everywhere XLEN sales is 1

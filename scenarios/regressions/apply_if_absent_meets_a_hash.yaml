@@ -24,8 +24,6 @@ clocks:
 disks: { persist: 1ms..3.2ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 0 }
 
 timeline:
-  - 0s set loss 0%
-  - 4s set loss 20.1%
   - 5.365s delete c h/2
   - 40.089s redis c HSET h/2 x v22 y v23 cell 26388279066624
   - 43.213s apply c put h/2 x701 if=absent

@@ -369,6 +369,14 @@ impl Collector {
         is_streaming && now.since(self.collected_at) < STREAM_PATIENCE
     }
 
+    /// Whether dots are past the grace period, but not stable twice for want of a complete report of this peer. Confirmations do not
+    /// replace it. Pings do, but the next one over a far link may be minutes away.
+    fn awaits_report(&self, cx: &Context<impl Storage>, handshakes: &Handshakes, peer: &NodeId) -> bool {
+        let ripe = self.cuts.front().filter(|(since, _)| cx.now.mono.since(*since) >= self.grace);
+        cx.out.links.ping_interval(peer).is_some()
+            && ripe.is_some_and(|(_, cut)| !self.twice.cut.includes(cut) && !handshakes.has_reported(peer, cut))
+    }
+
     /// Records the current stable cut, and starts a round if an earlier cut is older than the grace period.
     fn look(
         &mut self,
@@ -384,7 +392,7 @@ impl Collector {
         self.twice.follow_members(cx.membership.counted());
         let (cut, unknown) = handshakes.stable_cut(cx);
         let mut lagging = cx.membership.reachable();
-        lagging.retain(|peer| !handshakes.is_whole(cx, peer));
+        lagging.retain(|peer| !handshakes.is_whole(cx, peer) || self.awaits_report(cx, handshakes, peer));
         if self.state_polling.is_due(!lagging.is_empty(), cx.now.mono, cx.replica.log().end()) {
             for peer in &lagging {
                 handshakes.refresh(cx, peer);

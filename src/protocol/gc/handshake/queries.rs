@@ -69,6 +69,11 @@ impl Handshakes {
         Some((all, any))
     }
 
+    /// Whether the latest complete report of a peer has these dots.
+    pub(crate) fn has_reported(&self, peer: &NodeId, dots: &DotSet) -> bool {
+        self.progress_of(peer).and_then(|theirs| theirs.at_once).is_some_and(|seen| seen.includes(dots))
+    }
+
     /// The time that the clocks of these peers have reached, as far as they have told.
     pub(crate) fn confirmed_time(&self, cx: &Context<impl Storage>, peers: &[NodeId]) -> WallTime {
         let told = peers.iter().filter_map(|peer| Some(self.progress_of(peer)?.clock));
