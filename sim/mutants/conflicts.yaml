@@ -82,12 +82,12 @@
   edits:
     - file: src/protocol/conflict/history/mod.rs
       find: |
-        merged.into_values().cloned().collect()
+        let mut merged = merged.into_values().cloned().collect();
       replace: |
         if IS_ON && !theirs.is_empty() {
             return theirs.to_vec();
         }
-        merged.into_values().cloned().collect()
+        let mut merged = merged.into_values().cloned().collect();
 
 - id: history-names-view
   class: medium

@@ -148,7 +148,7 @@ impl<'a> Case<'a> {
             .any(|loss| (at.began..=at.ended).contains(&loss.at))
     }
 
-    /// Whether a peer may have answered this read of a collection for a node that was copying it, and has lost it by `at`.
+    /// Whether a peer may have run this command on a collection for a node that was copying it, and has lost it by `at`.
     fn may_have_lost_borrowed(&self, read: Moment, at: Duration) -> bool {
         let mut losses = self.cluster.nodes.iter().flat_map(|life| life.losses_of(self.subject.key));
         !self.subject.facts.elements.is_empty() && losses.any(|loss| (read.began..=at).contains(&loss.at))
@@ -181,7 +181,8 @@ impl<'a> Case<'a> {
             return true;
         }
         let Moment { node: author, began, ended, .. } = write.at;
-        if !write.is_acknowledged() || ended >= at || self.is_placed(write.at) {
+        let may_be_lost = || self.may_have_run_at_source(write) && self.may_have_lost_borrowed(write.at, at);
+        if !write.is_acknowledged() || ended >= at || self.is_placed(write.at) || may_be_lost() {
             return false;
         }
         let is_everywhere = write.copies() >= self.cluster.size_at(ended) && life.has_started_by(ended);

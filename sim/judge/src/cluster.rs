@@ -59,6 +59,7 @@ pub(crate) struct DiskLoss {
 #[derive(Debug)]
 struct PlacedPrefix {
     prefix: Bytes,
+    partitions: u16,
     since: Duration,
     is_everywhere: bool,
 }
@@ -104,13 +105,12 @@ impl<'a> Cluster<'a> {
                 self.nodes[*node].losses.push(DiskLoss { at, key: Some(key.clone()), backup: None });
             }
             Event::Level(node, level) => self.nodes[*node].levels.push((at, *level)),
-            Event::Placed { prefix, is_everywhere } => {
-                self.placed.push(PlacedPrefix {
-                    prefix: prefix.clone(),
-                    since: at,
-                    is_everywhere: *is_everywhere,
-                });
-            }
+            Event::Placed { prefix, partitions, is_everywhere } => self.placed.push(PlacedPrefix {
+                prefix: prefix.clone(),
+                partitions: *partitions,
+                since: at,
+                is_everywhere: *is_everywhere,
+            }),
             Event::Imported(node) => self.nodes[*node].imports.push(at),
             Event::KeptWithoutEvidence(node, key) => {
                 self.nodes[*node].kept_without_evidence.push((at, key.clone()))
@@ -151,11 +151,17 @@ impl<'a> Cluster<'a> {
 
     /// Whether some nodes had a placement rule for a key, while others had not yet restarted with it.
     pub fn did_rules_differ(&self, key: &[u8], at: Duration) -> bool {
-        let since = self.placed_since(key);
+        let first_use = |rule: &PlacedPrefix| {
+            let is_same = |other: &&PlacedPrefix| other.prefix == rule.prefix && other.partitions == rule.partitions;
+            self.placed.iter().find(is_same).map_or(rule.since, |first| first.since)
+        };
+        let Some(since) = self.rules_of(key).map(first_use).filter(|since| *since <= at).max() else {
+            return false;
+        };
         let lacks_rule = |life: &NodeLife| {
             life.starts.iter().rfind(|start| **start <= at).is_some_and(|last| *last < since)
         };
-        since <= at && self.nodes.iter().any(lacks_rule)
+        self.nodes.iter().any(lacks_rule)
     }
 
     /// Whether each node always had a replica of a key.

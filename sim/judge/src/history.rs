@@ -273,6 +273,8 @@ pub enum Event {
     Placed {
         /// The beginning of the keys.
         prefix: Bytes,
+        /// The number of its partitions. Nodes with different numbers exchange no data.
+        partitions: u16,
         /// Whether the rule still gives each node a replica.
         is_everywhere: bool,
     },

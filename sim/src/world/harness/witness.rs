@@ -348,6 +348,7 @@ impl Harness {
 pub(in crate::world) fn placed_prefixes(placement: &Placement, nodes: usize) -> Vec<Event> {
     let event = |rule: &reknit::model::PlacementRule| Event::Placed {
         prefix: rule.prefix.clone().into(),
+        partitions: rule.partitions,
         is_everywhere: rule.on.is_none()
             && rule.replicas.is_none_or(|replicas| usize::from(replicas) >= nodes),
     };
