@@ -74,6 +74,14 @@ async fn an_invalid_line_of_an_import_is_named() {
 }
 
 #[tokio::test]
+async fn a_backup_of_a_partition_that_no_rule_has_is_refused() {
+    let answer = filled().await.ask("GET /backup?partitions=abcdef").await;
+
+    assert_eq!(answer.problem(), problem(400, "bad-parameter"));
+    assert!(answer.text().contains("abcdef"), "{}", answer.text());
+}
+
+#[tokio::test]
 async fn a_backup_is_complete() {
     let bed = filled().await;
 

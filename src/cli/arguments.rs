@@ -217,6 +217,9 @@ pub enum ClientCommand {
         /// Exit after this number of changes
         #[arg(short = 'n', long, value_name = "COUNT")]
         limit: Option<usize>,
+        /// If the node cannot continue from the cursor, print all keys again instead of failing. Deletes are then missing
+        #[arg(long = "partial")]
+        may_be_partial: bool,
     },
     /// Export all versions with their metadata, tombstones included, as NDJSON
     Export {

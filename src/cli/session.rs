@@ -60,12 +60,13 @@ impl ClientSession {
                 };
                 listing.print(client, output, limit.unwrap_or(usize::MAX))
             }
-            ClientCommand::Watch { prefix, since, limit, collections } => {
+            ClientCommand::Watch { prefix, since, limit, collections, may_be_partial } => {
                 let filter = ChangeFilter {
                     prefix: &prefix.0,
                     since,
                     collections: *collections,
                     limit: limit.unwrap_or(usize::MAX),
+                    may_be_partial: *may_be_partial,
                 };
                 watch::watch(client, output, &filter, self.timeout)
             }

@@ -38,6 +38,8 @@ pub struct ChangeFilter<'a> {
     pub limit: usize,
     /// Whether collections are followed, too.
     pub collections: bool,
+    /// Whether the watch starts over after a reset. It then misses the deletes in between.
+    pub may_be_partial: bool,
 }
 
 /// Prints changes until the limit is reached.
@@ -47,7 +49,7 @@ pub fn watch(
     filter: &ChangeFilter<'_>,
     timeout: Duration,
 ) -> Result<(), CliFailure> {
-    let ChangeFilter { prefix, since, limit, collections } = *filter;
+    let ChangeFilter { prefix, since, limit, collections, may_be_partial } = *filter;
     let wait = WAIT_MAX.min(timeout / 2).max(Duration::from_millis(1));
     let mut cursor = (since != "start").then(|| since.to_owned());
     let (mut left, mut has_answered) = (limit, false);
@@ -69,6 +71,11 @@ pub fn watch(
             Err(error) => return Err(error.into()),
         };
         has_answered = true;
+        if polled.reset && !may_be_partial {
+            let text = "the node cannot continue from this cursor, so deletes may be missing; begin anew with --since \
+                        start, or pass --partial to start over by itself";
+            return Err(CliFailure::Incomplete(text.into()));
+        }
         if polled.reset {
             eprintln!("reknit: the node cannot continue from this cursor; starting over with all keys");
         }

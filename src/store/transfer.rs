@@ -87,6 +87,12 @@ impl Store {
         if request.partitions.is_none() && self.snapshot(|disk| rows::is_filling(disk))? {
             return Err(StoreError::filling());
         }
+        let known = self.partitions_below(b"");
+        let is_unknown = |id: &&PartitionId| **id != PartitionId::UNPLACED && !known.contains(id);
+        if let Some(id) = request.partitions.iter().flatten().find(is_unknown) {
+            let text = format!("the placement rules of this node have no partition {id}");
+            return Err(StoreError::new(Cause::Argument, text));
+        }
         let write = |disk: &dyn Read, out: &mut dyn Write| match &request.partitions {
             Some(partitions) => backup::write_partitions(disk, partitions, out),
             None => backup::write(disk, out),

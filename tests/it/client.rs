@@ -442,3 +442,23 @@ fn an_increment_with_an_idempotency_key_counts_once() {
     client.ok(&["put", "text", "red"]);
     assert_eq!(client.code(&["incr", "text", "--idempotency-key", "third"]), client.code(&["incr", "text"]));
 }
+
+#[test]
+fn a_watch_that_may_have_missed_deletes_fails_unless_a_part_is_allowed() {
+    let folders = [tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap()];
+    let [stranger, node] = folders.each_ref().map(Server::alone);
+    let (first, client) = (Client::of(&[stranger.http.port]), Client::of(&[node.http.port]));
+    first.ok(&["put", "elsewhere", "1"]);
+    client.ok(&["put", "here", "1"]);
+    let line = first.ok(&["watch", "--since", "start", "-n", "1", "-o", "json"]);
+    let line: Json = serde_json::from_str(&line).unwrap();
+    let watch = ["watch", "--since", line["next"].as_str().unwrap(), "-n", "1"];
+
+    let (refused, allowed) = std::thread::scope(|scope| {
+        let allowed = scope.spawn(|| client.ok(&[&watch[..], &["--partial"]].concat()));
+        (client.run(&watch), allowed.join().unwrap())
+    });
+
+    assert_eq!((refused.status.code(), refused.stdout.len()), (Some(7), 0), "{refused:?}");
+    assert!(allowed.contains("here"), "{allowed}");
+}
