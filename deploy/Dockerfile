@@ -5,10 +5,9 @@ COPY . .
 ARG SOURCE_COMMIT
 RUN cargo rustc --profile production --locked -p reknit --bin reknit -- -C target-feature=+crt-static \
     && install -D target/production/reknit /image/bin/reknit \
-    && ln -s reknit /image/bin/kv && ln -s reknit /image/bin/reknit-node \
     && mkdir /image/empty
 
-# The program is static, so the image needs nothing else. `kv` and `reknit-node` are its old names.
+# The program is static, so the image needs nothing else.
 FROM scratch
 COPY --from=build /image/bin /usr/local/bin
 COPY --from=build --chown=10001:10001 /image/empty /data

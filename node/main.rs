@@ -8,5 +8,5 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     reknit::cli::name_commit(reknit_commit::current!());
-    reknit::old_programs::node()
+    reknit::cli::serve::main(std::env::args_os())
 }

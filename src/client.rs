@@ -630,9 +630,6 @@ fn authorities(pem: &str) -> Result<Vec<Certificate<'static>>, ClientError> {
     Ok(certificates)
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::client::*;
-
 #[cfg(test)]
 #[path = "client_tests.rs"]
 mod tests;

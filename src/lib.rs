@@ -98,11 +98,6 @@ pub mod client;
 #[cfg_attr(not(feature = "internals"), doc(hidden))]
 pub mod cli;
 
-mod old_names;
-#[cfg(feature = "server")]
-#[doc(hidden)]
-pub use old_names::programs as old_programs;
-
 #[cfg(feature = "server")]
 #[doc(inline)]
 pub use config::{Config, ConfigError};

@@ -270,9 +270,7 @@ fn a_word_is_found_only_if_it_ends_there() {
 #[test]
 fn the_library_lists_its_modules_in_reading_order() {
     let declared = |line: &Line| {
-        let name = line.code.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')?;
-        // The old names stand outside the order.
-        (name != "old_names").then(|| name.to_owned())
+        Some(line.code.trim_start_matches("pub ").strip_prefix("mod ")?.strip_suffix(';')?.to_owned())
     };
     let modules: Vec<_> = lines_of(&root().join("src/lib.rs")).iter().filter_map(declared).collect();
     assert_eq!(modules, LAYERS);
@@ -305,9 +303,7 @@ fn only_the_imports_on_a_cycle_are_named() {
 #[test]
 fn files_do_not_import_each_other_in_a_cycle() {
     for root in ["src", "sim/src", "actor/runtime/src", "actor/sim/src"] {
-        let mut modules = imports(root);
-        // A module re-exports the old paths of its own items.
-        modules.remove("crate::old_names::paths");
+        let modules = imports(root);
         assert_none(cycles(&modules).iter().map(|import| format!("{root}: {import}")).collect());
     }
 }

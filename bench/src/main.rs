@@ -46,9 +46,7 @@ use size::BenchSize;
 const FOLDER: &str = "target/bench";
 
 fn main() -> Result<()> {
-    // `lives` is the old name of the part `simulator`.
-    let current = |word: String| if word == "lives" { "simulator".to_owned() } else { word };
-    let arguments: Vec<String> = std::env::args().skip(1).map(current).collect();
+    let arguments: Vec<String> = std::env::args().skip(1).collect();
     match arguments.iter().map(String::as_str).collect::<Vec<_>>()[..] {
         [] => run_parts(&BenchSize::full(), &PARTS),
         ["quick"] => run_parts(&BenchSize::quick(), &PARTS),

@@ -373,9 +373,6 @@ and plan.yaml, which is itself a scenario. docs/simulator.md describes them all.
                         plays no variations and pairs, and all phases (default: runs=random-all, and 30 mutants)
 ";
 
-#[doc(hidden)]
-pub use crate::old_names::paths::args::*;
-
 #[cfg(test)]
 #[path = "args_tests.rs"]
 mod tests;

@@ -404,9 +404,6 @@ fn file_not_found() -> io::Error {
     io::Error::new(io::ErrorKind::NotFound, "the file does not exist")
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::disks::*;
-
 #[cfg(test)]
 #[path = "disks_tests.rs"]
 mod tests;

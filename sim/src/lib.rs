@@ -40,13 +40,8 @@ pub mod sweep;
 pub mod trace;
 pub mod world;
 
-mod old_names;
-
 use reknit_actor_sim::parts::event_loop;
 pub use reknit_actor_sim::parts::{clocks, suggest};
-
-#[doc(hidden)]
-pub use crate::old_names::paths::root::*;
 
 #[cfg(test)]
 mod hazards_tests;

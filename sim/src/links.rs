@@ -2,9 +2,6 @@
 
 pub use reknit_actor_sim::parts::links::*;
 
-#[doc(hidden)]
-pub use crate::old_names::paths::links::*;
-
 #[cfg(test)]
 mod tests {
     use std::time::Duration;

@@ -14,7 +14,6 @@ use std::sync::LazyLock;
 
 use serde::Deserialize;
 
-use crate::old_names::words as old_words;
 use crate::plan;
 
 /// The environment variable that switches on a mutant in a patched simulator.
@@ -157,7 +156,7 @@ impl HuntingGround {
 
 /// The mutant with this id.
 pub fn find(id: &str) -> Option<&'static Mutant> {
-    ALL.iter().find(|mutant| mutant.id == old_words::MUTANTS.current(id))
+    ALL.iter().find(|mutant| mutant.id == id)
 }
 
 /// The id of the mutant that is switched on in this process.

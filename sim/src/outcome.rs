@@ -9,7 +9,6 @@ use serde::Serialize;
 
 use crate::check::Violation;
 use crate::mutants;
-use crate::old_names::words as old_words;
 use crate::scenario::figures::show_duration;
 use crate::world::{NodeSummary, RunResult};
 
@@ -124,7 +123,6 @@ struct RunSummary<'a> {
     events: u64,
     virtual_ms: u64,
     converged_after_ms: Option<u64>,
-    #[serde(serialize_with = "old_words::serialize_counts")]
     counts: &'a BTreeMap<String, u64>,
     largest_bytes: &'a BTreeMap<String, u64>,
     nodes: Vec<NodeLine<'a>>,

@@ -310,9 +310,6 @@ fn states(outcome: &RunOutcome) -> impl Iterator<Item = String> {
     })
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::report::*;
-
 #[cfg(test)]
 #[path = "report_tests.rs"]
 mod tests;

@@ -174,9 +174,6 @@ pub(crate) fn wall_clock() -> std::time::Instant {
     std::time::Instant::now()
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::run::*;
-
 #[cfg(test)]
 #[path = "run_tests.rs"]
 mod tests;

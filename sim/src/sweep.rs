@@ -13,7 +13,6 @@ use serde::Serialize;
 
 use crate::check::promises;
 use crate::check::violation::Violation;
-use crate::old_names::words as old_words;
 use crate::outcome::{RunOutcome, RunVerdict, WorldKind, hex};
 use crate::plan::features::DrawnPairs;
 use crate::plan::{kind_of_run, picks_runs};
@@ -73,7 +72,6 @@ pub struct Sweep {
     /// Failures, grouped by signature.
     pub failures: Vec<FailureGroup>,
     /// How often each counted event happened in all runs.
-    #[serde(serialize_with = "old_words::serialize_counts")]
     pub counts: BTreeMap<String, u64>,
     /// The largest size of each table and each kind of message in any run, in bytes.
     pub largest: BTreeMap<String, u64>,
@@ -316,9 +314,6 @@ fn table(title: &str, numbers: &BTreeMap<String, u64>) -> String {
     let rows = cells.chunks(3).map(<[String]>::concat);
     std::iter::once(format!("{title}:")).chain(rows).collect::<Vec<_>>().join("\n")
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::sweep::*;
 
 #[cfg(test)]
 #[path = "sweep_tests.rs"]

@@ -278,9 +278,6 @@ struct TraceLine<'a> {
     node: Option<&'a str>,
     #[serde(flatten)]
     event: &'a TraceEvent<'a>,
-    /// The old name of `action`.
-    #[serde(skip_serializing_if = "Option::is_none")]
-    deed: Option<&'a str>,
 }
 
 impl Trace {
@@ -343,13 +340,7 @@ impl Trace {
                 self.error = self.error.take().or(lines.write_all(line.as_bytes()).err());
             }
             let node = node.and_then(|node| self.names.get(node)).map(String::as_str);
-            let deed = match event {
-                TraceEvent::Disk { action }
-                | TraceEvent::Clock { action, .. }
-                | TraceEvent::Links { action } => Some(*action),
-                _ => None,
-            };
-            let line = serde_json::to_vec(&TraceLine { ns: nanos(at), node, event, deed });
+            let line = serde_json::to_vec(&TraceLine { ns: nanos(at), node, event });
             let mut line = line.expect("events have only plain data");
             line.push(b'\n');
             if let Err(error) = lines.write_all(&line) {
@@ -433,9 +424,6 @@ fn append_texts(out: &mut Vec<u8>, tag: u8, texts: &[&str]) {
         out.extend_from_slice(text.as_bytes());
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::trace::*;
 
 #[cfg(test)]
 #[path = "trace_tests.rs"]

@@ -22,7 +22,6 @@ use super::state::ApiState;
 use crate::driver::tokio_world::Peers;
 use crate::model::release::Release;
 use crate::model::{Address, MemberState, MemberView, Mode, NodeId, ProtocolRange, Request};
-use crate::old_names;
 
 /// Largest body of an operator's request, in bytes.
 pub const BODY_BYTES_MAX: usize = 4096;
@@ -80,7 +79,7 @@ pub async fn members(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         MemberDocument { link: link.map(LinkDocument::of), ..MemberDocument::of(view, &state) }
     };
     let members: Vec<MemberDocument> = state.members().await?.into_iter().map(document).collect();
-    Ok(json(&old_names::http::with_fields(old_names::http::MEMBERS, &members)))
+    Ok(json(&members))
 }
 
 impl MemberDocument {

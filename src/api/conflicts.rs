@@ -18,7 +18,6 @@ use super::problem::Problem;
 use super::state::ApiState;
 use crate::model::collection::owner_of;
 use crate::model::{Entry, Strategy, Version, key};
-use crate::old_names;
 use crate::store::{Conflict, KeyRow, KeySpan, OpenPoll, OrphanPosition, Visit};
 
 /// Default number of keys on a page.
@@ -110,7 +109,7 @@ pub async fn conflicts(
         page.orphaned_truncated = rest.is_some();
         page.orphaned_next = rest.map(OrphanPosition::text);
     }
-    Ok(json(&old_names::http::with_fields(old_names::http::CONFLICTS, &page)))
+    Ok(json(&page))
 }
 
 async fn keys_in_conflict(

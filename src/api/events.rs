@@ -23,7 +23,6 @@ use super::problem::{Problem, single_header};
 use super::state::ApiState;
 use crate::driver::{DurableNotifier, ReportedEvent};
 use crate::node::Level;
-use crate::old_names;
 
 /// Interval of comments on an idle stream, so that both ends notice a dead connection.
 const KEEP_ALIVE: Duration = Duration::from_secs(15);
@@ -81,7 +80,7 @@ pub async fn events(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let events = noticed
         .events
         .into_iter()
-        .map(|(id, event)| document(id_base(&state) + id, event, only.as_deref()))
+        .map(|(id, event)| document(id_base(&state) + id, event))
         .filter(|event| is_wanted(&only, event))
         .collect();
     Ok(json(&Events { events, next, missed }))
@@ -130,7 +129,7 @@ impl EventWatch {
             for event in noticed
                 .events
                 .into_iter()
-                .map(|(id, event)| document(id_base(&self.state) + id, event, self.only.as_deref()))
+                .map(|(id, event)| document(id_base(&self.state) + id, event))
                 .filter(|event| is_wanted(&self.only, event))
             {
                 let data = serde_json::to_string(&event).expect("our structs serialize");
@@ -155,15 +154,14 @@ fn is_wanted(only: &Option<String>, event: &EventDocument) -> bool {
     only.as_ref().is_none_or(|name| name == event.event)
 }
 
-fn document(id: u64, noticed: ReportedEvent, wanted: Option<&str>) -> EventDocument {
+fn document(id: u64, noticed: ReportedEvent) -> EventDocument {
     let ReportedEvent { at, event } = noticed;
     let level = match event.level {
         Level::Info => "info",
         Level::Warn => "warn",
         Level::Error => "error",
     };
-    let name = old_names::counters::event_name(event.name, wanted);
-    EventDocument { id, timestamp: at.0, level, event: name, text: event.text }
+    EventDocument { id, timestamp: at.0, level, event: event.name, text: event.text }
 }
 
 #[cfg(test)]

@@ -15,7 +15,7 @@ use super::state::{ApiState, unexpected};
 use crate::explain::{AccountLine, FactsOfKey, KnownCast, RowFacts, ValueAccount, explain};
 use crate::model::{Decision, Key, MemberView, PartitionId, Reply, Request, Strategy, Version};
 use crate::store::{KeyRow, OpenPoll, VersionRole};
-use crate::{old_names, text};
+use crate::text;
 
 /// The rule of a decision that further votes can change.
 const OPEN_POLL: &str = "open poll";
@@ -157,7 +157,7 @@ impl ApiState {
             shown: account.shown,
             why: account.lines.into_iter().map(reason).collect(),
         };
-        Ok(json(&old_names::http::with_fields(old_names::http::EXPLAIN, &document)))
+        Ok(json(&document))
     }
 }
 

@@ -18,7 +18,6 @@ use super::troubles::CertificateExpiry;
 use super::usage::Usage;
 use super::verdict::{HealthLevel, Surroundings, UnreachableSeed, Verdict, judge};
 use crate::model::{Member, MemberView, Mode, NodeId, Stamp, Status};
-use crate::old_names;
 use crate::store::PROTOCOL_VERSION;
 
 /// Maximum time that a probe waits for the node. `/livez` succeeds after this time, too, because a node with a slow
@@ -319,5 +318,5 @@ pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Prob
         peers: peers.collect(),
         counters: status.counters.into_iter().collect(),
     };
-    Ok(json(&old_names::http::with_fields(old_names::http::STATUS, &document)))
+    Ok(json(&document))
 }

@@ -92,7 +92,6 @@ use axum::routing::get;
 
 use crate::driver::tokio_world::{Peers, peers};
 use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
-pub use crate::old_names::api_state::{KeyChanges, Records};
 pub use crate::store::{
     Grant, SharedReader, TTL_MAX, TokenScope, Tokens, TokensError, new_token, prefix_range, random_text,
 };
@@ -194,9 +193,6 @@ async fn no_route(request: Request) -> Result<Response, Problem> {
     let reason = if path.starts_with("/v1/session/") { ": sessions and locks need a leader" } else { "" };
     Err(Problem::new(Code::NoRoute, format!("there is no route {path}{reason}")))
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::api::*;
 
 #[cfg(test)]
 mod tests;

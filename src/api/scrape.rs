@@ -27,7 +27,6 @@ use crate::model::{
     CertificateRole, LimitUse, Member, MemberState, MemberView, NodeId, PartitionView, ReplicaState, Reply,
     Request, Status, Trouble, TroubleKind, WallTime,
 };
-use crate::old_names;
 
 /// Prometheus' older text format, for clients that do not accept OpenMetrics.
 pub const PLAIN: &str = "text/plain; version=0.0.4; charset=utf-8";
@@ -93,7 +92,6 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
         .and_then(|()| encode_registry(&mut text, &usage_registry(usage, state.started)))
         .and_then(|()| encode_registry(&mut text, &redis_registry(&state)))
         .and_then(|()| encode_registry(&mut text, &node_registry(node)))
-        .map(|()| old_names::counters::add_metrics(&mut text))
         .and_then(|()| encode_eof(&mut text))
         .expect("writing to a string does not fail");
     if accepts(&headers, "application/openmetrics-text") {

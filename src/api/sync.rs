@@ -13,7 +13,6 @@ use super::params::{self, Params};
 use super::problem::Problem;
 use super::state::{ApiState, unexpected};
 use crate::model::{NodeId, Reply, Request, SyncReport};
-use crate::old_names;
 use crate::store::SESSION_TIME_MAX;
 
 /// The result of a sync session, in `/sync` and `/status`.
@@ -55,7 +54,7 @@ pub async fn sync(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
     media::check_no_body(request.into_body()).await?;
     match state.ask(Request::Sync { peer, prefix, dry_run }, SESSION_TIME_MAX).await? {
         Reply::Synced(report) => {
-            Ok(json(&old_names::http::with_fields(old_names::http::SYNC, &SyncReportDocument::from(report))))
+            Ok(json(&SyncReportDocument::from(report)))
         }
         other => Err(unexpected(&other)),
     }

@@ -32,7 +32,6 @@ use crate::model::{
     Causality, ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp,
     Succession, Version, WallTime,
 };
-use crate::old_names;
 use crate::store::{self, KeySpan, OrphanPosition, Store};
 
 /// A part of an export is complete once it has this many bytes.
@@ -81,13 +80,13 @@ pub struct ExportedVersion {
     votes: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     vote_winner: Option<(String, u64)>,
-    /// The name of `votes` in format 1.
-    #[serde(default, skip_serializing_if = "is_zero")]
-    #[schemars(extend("deprecated" = true))]
+    /// The name of `votes` in stored exports. These may have both, so it is no alias.
+    #[serde(default, skip_serializing)]
+    #[schemars(skip)]
     ruling: u16,
-    /// The name of `vote_winner` in format 1.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schemars(extend("deprecated" = true))]
+    /// Likewise for `vote_winner`.
+    #[serde(default, skip_serializing)]
+    #[schemars(skip)]
     confirms: Option<(String, u64)>,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     deleted: bool,
@@ -173,9 +172,9 @@ impl ExportedVersion {
             ranked_causality: unranked.map(|_| encode(causality)).unwrap_or_default(),
             replaces_until: version.causality.plain_until().map(|until| (until.millis, until.counter)),
             votes: version.votes,
-            vote_winner: vote_winner.clone(),
-            ruling: version.votes,
-            confirms: vote_winner,
+            vote_winner,
+            ruling: 0,
+            confirms: None,
             deleted: version.tombstone,
             expires_at: version.expires_at.map(|at| at.0),
             content_type: version.content_type.clone(),
@@ -225,9 +224,9 @@ fn dot(origin: &str, seq: u64) -> Result<Dot, String> {
 
 /// `GET /export?prefix=&orphaned`: each line is consistent, but the lines come from different snapshots.
 pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
-    let params = Params::parse(request.uri().query(), &["prefix", "orphaned", old_names::http::ORPHANED])?;
+    let params = Params::parse(request.uri().query(), &["prefix", "orphaned"])?;
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
-    let after = match params.switch("orphaned")? | params.switch(old_names::http::ORPHANED)? {
+    let after = match params.switch("orphaned")? {
         true => ExportPosition::Orphaned(prefix, OrphanPosition::default()),
         false => ExportPosition::Records(KeySpan::prefix(&prefix)),
     };
@@ -390,7 +389,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         );
         return Err(Problem::new(Code::BadBody, detail));
     }
-    Ok(json(&old_names::http::with_fields(old_names::http::IMPORT, &summary)))
+    Ok(json(&summary))
 }
 
 /// The origins that a node knows, and those that an import adds. Their number is limited, and every start of a node

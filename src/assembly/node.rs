@@ -92,10 +92,6 @@ impl<S: Storage> StateMachine for AssembledNode<S> {
         either!(self, node => node.set_links(links));
     }
 
-    fn prefetch(&self, inputs: &[Input]) {
-        either!(self, node => node.prefetch(inputs));
-    }
-
     fn budget(&self) -> Option<&Arc<TurnBudget>> {
         either!(self, node => node.budget())
     }

@@ -8,5 +8,5 @@ static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
     reknit::cli::name_commit(reknit_commit::current!());
-    reknit::old_programs::by_own_name().unwrap_or_else(reknit::cli::main)
+    reknit::cli::main()
 }

@@ -17,7 +17,6 @@ use super::serve::ServeArguments;
 use super::sizes::SizesArguments;
 use crate::client::RequestOptions;
 use crate::model::{Amount, Key};
-use crate::old_names;
 
 const EXIT_CODES: &str =
     "A key is any text, such as users/john or 100%. For other bytes, use the notation $'\\xFF'.
@@ -36,12 +35,11 @@ Exit codes:
 ///
 /// `reknit serve` starts a node. All other commands talk to a running node.
 #[derive(Parser)]
-#[command(name = old_names::kv::program(), version = crate::model::release::text(), before_help = old_names::kv::notice(), after_help = EXIT_CODES)]
+#[command(name = "reknit", version = crate::model::release::text(), after_help = EXIT_CODES)]
 pub struct Arguments {
     /// URLs of nodes, separated by commas; the first one that answers is used
     #[arg(
         long = "node",
-        alias = "endpoints",
         env = "REKNIT_ENDPOINTS",
         value_delimiter = ',',
         default_value = "http://127.0.0.1:8080",
@@ -230,7 +228,7 @@ pub enum ClientCommand {
         #[arg(short, long, value_name = "FILE")]
         file: Option<PathBuf>,
         /// Export orphaned versions instead: old versions that could be deleted data
-        #[arg(long, alias = old_names::http::ORPHANED)]
+        #[arg(long)]
         orphaned: bool,
     },
     /// Import a CSV file with the columns key and value, JSON such as {"key": "a", "value": 1}, an export, or a

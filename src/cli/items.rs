@@ -9,7 +9,6 @@ use super::json_text::compact;
 use super::keys::api_to_text;
 use crate::client::FetchedValue;
 use crate::model::Key;
-use crate::old_names;
 
 /// Maximum number of characters of a value in a table.
 const SHORT_CHARS_MAX: usize = 60;
@@ -102,11 +101,6 @@ impl Item {
         }
         self.versions = self.versions.into_iter().map(Item::readable).collect();
         self
-    }
-
-    /// Converts a change or a concurrent value for JSON output. `kv` prints them as the API returned them.
-    pub fn printed(self) -> Item {
-        if old_names::kv::is_running() { self } else { self.readable() }
     }
 
     /// The bytes of the value, as the API returned it.

@@ -8,7 +8,6 @@ use std::os::unix::ffi::OsStringExt;
 use clap::builder::{OsStringValueParser, TypedValueParser};
 
 use crate::model::{Key, key};
-use crate::old_names;
 
 /// A key prefix as bytes.
 #[derive(Clone)]
@@ -28,7 +27,6 @@ pub fn parse_prefix() -> impl TypedValueParser<Value = KeyPrefix> {
 /// The text of a key or prefix. [`from_text`] reverses this.
 pub fn to_text(bytes: &[u8]) -> String {
     match std::str::from_utf8(bytes) {
-        _ if old_names::kv::is_running() => key::encode(bytes),
         Ok(text) if !text.starts_with("$'") && !text.contains(char::is_control) => text.to_owned(),
         _ => {
             let escaped: String = bytes.iter().map(|&byte| escaped(byte)).collect();
@@ -52,10 +50,6 @@ fn escaped(byte: u8) -> String {
 
 /// The bytes of a key or prefix in its readable form.
 pub fn from_text(text: Vec<u8>) -> Result<Vec<u8>, String> {
-    if old_names::kv::is_running() {
-        let text = String::from_utf8(text).map_err(|error| error.to_string())?;
-        return key::decode(&text).map_err(|error| error.to_string());
-    }
     let Some(quoted) = text.strip_prefix(b"$'").and_then(|rest| rest.strip_suffix(b"'")) else {
         return Ok(text);
     };

@@ -43,7 +43,7 @@ use clap::{ArgMatches, CommandFactory, FromArgMatches};
 use crate::api;
 use crate::client::{ClientError, HttpClient};
 pub use crate::model::release::name_commit;
-use crate::{old_names, text};
+use crate::text;
 use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
 use failure::CliFailure;
 use options::OutputFormat;
@@ -73,7 +73,7 @@ pub fn main() -> ExitCode {
             ExitCode::SUCCESS
         }
         Err(failure) => {
-            eprintln!("{}: {}", old_names::kv::program(), text::printable(failure.to_string()));
+            eprintln!("reknit: {}", text::printable(failure.to_string()));
             ExitCode::from(failure.exit_code())
         }
     }
@@ -109,7 +109,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
         }
         CliCommand::Completions { shell } => {
             let mut script = Vec::new();
-            clap_complete::generate(*shell, &mut Arguments::command(), old_names::kv::program(), &mut script);
+            clap_complete::generate(*shell, &mut Arguments::command(), "reknit", &mut script);
             show::print(&script)
         }
         CliCommand::Man { directory } => {

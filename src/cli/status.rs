@@ -10,7 +10,6 @@ use super::failure::{CliFailure, not_understood};
 use super::options::OutputFormat;
 use super::show::{self, members_table, print, print_painted, show, size_text, state_color, status_table};
 use crate::client::HttpClient;
-use crate::old_names;
 
 /// Maximum time to wait until a node has joined.
 const JOIN_WAIT_MAX: Duration = Duration::from_secs(15);
@@ -81,7 +80,7 @@ pub fn status(client: &HttpClient, output: OutputFormat, is_verbose: bool) -> Re
     let summary: Summary = serde_json::from_slice(&answer).map_err(not_understood)?;
     print_painted(&summary.verdict.text, state_color(&summary.verdict.level))?;
     print(crate::text::printable(summary.text()).as_bytes())?;
-    if is_verbose || old_names::kv::is_running() {
+    if is_verbose {
         print(b"\n")?;
         show(output, &answer, status_table)?;
     }
@@ -151,9 +150,8 @@ impl MembersCommand {
     ) -> Result<(), CliFailure> {
         let wait = JOIN_WAIT_MAX.min(timeout / 2).max(Duration::from_millis(1));
         let wait = ("wait", format!("{}ms", wait.as_millis()).into_bytes());
-        let wait = if old_names::kv::is_running() { Vec::new() } else { vec![wait] };
         let (path, parameters, body) = match self {
-            MembersCommand::Join { address } => ("/members/join", wait, json!({ "address": address })),
+            MembersCommand::Join { address } => ("/members/join", vec![wait], json!({ "address": address })),
             MembersCommand::Leave { force } => ("/members/leave", Vec::new(), json!({ "force": force })),
             MembersCommand::Remove { id, force } => {
                 ("/members/remove", Vec::new(), json!({ "id": id, "force": force }))

@@ -29,7 +29,7 @@ pub fn get(
         return super::elements::get(client, output, key);
     }
     if let (OutputFormat::Json, Err(ClientError::Siblings { tag, document, .. })) = (output, &found) {
-        let siblings = siblings(document)?.into_iter().map(Item::printed).collect();
+        let siblings = siblings(document)?.into_iter().map(Item::readable).collect();
         print_json(&ConcurrentValues { etag: tag.clone(), siblings })?;
     }
     let value = found?.ok_or_else(|| CliFailure::NoSuchKey(key.clone()))?;

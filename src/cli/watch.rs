@@ -12,7 +12,6 @@ use super::keys::api_to_text;
 use super::options::OutputFormat;
 use super::show::{print, time_text, warn};
 use crate::client::{ClientError, HttpClient};
-use crate::old_names;
 
 /// Maximum waiting time of one poll.
 const WAIT_MAX: Duration = Duration::from_secs(30);
@@ -121,13 +120,12 @@ fn line(output: OutputFormat, change: Item, next: Option<&str>) -> String {
         OutputFormat::Table => {
             let (kind, key) =
                 (change.kind.as_deref().unwrap_or_default(), change.key.as_deref().unwrap_or_default());
-            let uuid = change.uuid.clone().filter(|_| old_names::kv::is_running());
-            let last = uuid.unwrap_or_else(|| change.short());
+            let last = change.short();
             let line = format!("{:<24} {kind:<8} {} {last}", time_text(change.timestamp), api_to_text(key));
             return line.trim_end().to_owned() + "\n";
         }
-        OutputFormat::Raw => serde_json::to_string(&change.printed()),
-        OutputFormat::Json => serde_json::to_string(&ChangeLine { change: change.printed(), next }),
+        OutputFormat::Raw => serde_json::to_string(&change.readable()),
+        OutputFormat::Json => serde_json::to_string(&ChangeLine { change: change.readable(), next }),
     };
     json.expect("our structs serialize") + "\n"
 }

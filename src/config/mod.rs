@@ -173,8 +173,5 @@ fn from_plain_text(name: &str, text: &str, place: ValueSource) -> Result<GivenVa
     Ok(GivenValue { key: key.name, place, texts })
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::config::*;
-
 #[cfg(test)]
 mod tests;

@@ -148,6 +148,3 @@ impl DurableNotifier {
         self.kept.lock().expect("nobody panics with the lock")
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::driver::*;

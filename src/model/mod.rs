@@ -84,6 +84,3 @@ pub(crate) use trouble::RowDamage;
 pub use trouble::{CertificateRole, Trouble, TroubleKind};
 pub use version::{Entry, Version, VersionId};
 pub(crate) use write_clock::WriteClock;
-
-#[doc(hidden)]
-pub use crate::old_names::paths::model::*;

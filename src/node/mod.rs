@@ -336,9 +336,6 @@ fn is_due(wakeup: Option<Instant>, now: Now) -> bool {
     wakeup.is_some_and(|at| at <= now.mono)
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::node::*;
-
 #[cfg(test)]
 mod boot_count_tests;
 #[cfg(test)]

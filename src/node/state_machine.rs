@@ -27,9 +27,6 @@ pub trait StateMachine {
     /// Shows the links at the start of a turn.
     fn set_links(&mut self, _links: LinkView) {}
 
-    /// Nothing calls this. It keeps the implementations of earlier releases compiling.
-    fn prefetch(&self, _inputs: &[Input]) {}
-
     /// See [`Storage::budget`](crate::storage::Storage::budget).
     #[doc(hidden)]
     fn budget(&self) -> Option<&Arc<TurnBudget>> {

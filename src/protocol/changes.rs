@@ -442,9 +442,6 @@ fn decode_ordinary(bytes: &[u8]) -> Option<ChangeCursor> {
     })
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::protocol_changes::*;
-
 #[cfg(test)]
 #[path = "changes_tests.rs"]
 mod tests;

@@ -26,6 +26,3 @@ pub mod wire;
 
 pub use crate::model::{DotSet, timing};
 pub use wire::message::Message;
-
-#[doc(hidden)]
-pub use crate::old_names::paths::protocol::*;

@@ -483,9 +483,6 @@ fn cut_short(error: io::Error) -> BackupError {
     }
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::storage_backup::*;
-
 #[cfg(test)]
 #[path = "backup_tests.rs"]
 mod tests;

@@ -140,9 +140,6 @@ impl Engine {
         }
     }
 
-    /// Has no effect, because a flush runs its own syncs.
-    pub fn set_sync_runner(&mut self, _runner: SyncRunner) {}
-
     /// Lets the store stop growing before the disk is full. [`Storage::has_space`] is then `false`, and reads go on.
     pub fn set_free_space(&mut self, free_space: FreeSpace) {
         if let Some(write_ahead) = &mut self.write_ahead {
@@ -344,8 +341,6 @@ impl Reader {
             .map_err(|error| store.check_sound().err().unwrap_or(error))
     }
 }
-
-pub use crate::old_names::syncs::{PendingSync, SyncRunner};
 
 #[cfg(test)]
 #[path = "engine_tests.rs"]

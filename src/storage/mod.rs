@@ -124,9 +124,6 @@ pub trait Storage: Read {
     /// Fails only if the disk is broken. The changes may or may not be durable then.
     fn persist(&mut self) -> Result<Duration, StorageError>;
 
-    /// Nothing calls this. It keeps the implementations of earlier releases compiling.
-    fn prefetch(&self, _table: Table, _keys: &[&[u8]]) {}
-
     /// The time for which `persist` has waited for its sync since the last call, apart from the time that the bytes need.
     fn take_sync_time(&mut self) -> Duration {
         Duration::ZERO
@@ -167,9 +164,6 @@ pub trait Storage: Read {
         Ok(true)
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::storage::*;
 
 #[cfg(test)]
 mod tests;

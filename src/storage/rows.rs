@@ -649,9 +649,6 @@ fn damaged(what: &str, why: impl std::fmt::Display) -> StorageError {
     StorageError::Damaged(format!("{what}: {why}"))
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::storage_rows::*;
-
 #[cfg(test)]
 #[path = "rows_tests.rs"]
 mod tests;

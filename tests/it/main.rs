@@ -20,8 +20,6 @@ mod hostile;
 mod import;
 mod lifecycle;
 mod log_damage;
-mod old_names;
-mod old_paths;
 mod partitions;
 mod pipes;
 mod redis;

@@ -1,7 +1,7 @@
-//! The program still offers every name that a release offered.
+//! The program still offers every name that the documents of the last release show.
 //!
-//! `releases/COMMIT.txt` has one line for each name that this release added. The test writes the lines of the current
-//! program to `target/tmp/offered.txt`; record a release by copying its new lines from there.
+//! `release_names.txt` has one line for each. The test writes the lines of the current program to
+//! `target/tmp/offered.txt`; at a release, add its new lines from there.
 
 use std::collections::BTreeSet;
 use std::io::{BufRead, BufReader, Write};
@@ -17,19 +17,20 @@ use crate::server::{Server, command, eventually, free_port};
 type Names = BTreeSet<String>;
 
 #[test]
-fn every_name_of_every_release_is_still_offered() {
+fn every_name_of_the_last_release_is_still_offered() {
     let folder = tempfile::tempdir().unwrap();
     let mut offered = Names::new();
     add_commands(folder.path(), &[], &mut offered);
     add_served(folder.path(), &mut offered);
     let lines: String = offered.iter().map(|line| format!("{line}\n")).collect();
     std::fs::write(Path::new(env!("CARGO_TARGET_TMPDIR")).join("offered.txt"), lines).unwrap();
-    let released = texts_under("tests/it/releases");
+    let released = include_str!("release_names.txt");
+    let scenario_schema = include_str!("../../docs/scenario.schema.json");
     let source = ["src", "actor/runtime/src"].map(texts_under).concat();
     let is_offered = |line: &str| match line.split_once(' ').unwrap() {
         _ if offered.contains(line) => true,
-        // `--help` does not list aliases.
-        ("arguments", words) => accepts(folder.path(), words),
+        ("field", name) => scenario_schema.contains(&format!("\"{name}\": {{")),
+        ("verb", word) => ["|", ")"].iter().any(|end| scenario_schema.contains(&format!("{word}{end}"))),
         // Some events and counters need faults that only the simulator can cause.
         ("event" | "counter", name) => source.contains(&format!("\"{name}\"")),
         _ => false,
@@ -38,9 +39,9 @@ fn every_name_of_every_release_is_still_offered() {
     let lost: Vec<&str> = released.lines().filter(|line| !is_offered(line)).collect();
 
     assert!(released.lines().count() > 1000);
-    assert!(lost.is_empty(), "add an alias to src/old_names for each of these: {lost:#?}");
+    assert!(lost.is_empty(), "programs of the last release use these names: {lost:#?}");
     for unknown in
-        ["arguments melt", "arguments get --melt", "arguments members melt", "event melted", "metric melt"]
+        ["arguments get --melt", "event melted", "metric melt", "field melt", "verb melt"]
     {
         assert!(!is_offered(unknown), "{unknown}");
     }
@@ -78,13 +79,6 @@ fn texts_under(folder: impl AsRef<Path>) -> String {
     let paths = paths.filter(|path| !path.to_string_lossy().ends_with("tests.rs"));
     let text = |path: &Path| String::from_utf8_lossy(&std::fs::read(path).unwrap()).into_owned();
     paths.map(|path| if path.is_dir() { texts_under(&path) } else { text(&path) }).collect()
-}
-
-/// Whether the commands and flags are known. `--help` ends the program before it does anything.
-fn accepts(folder: &Path, words: &str) -> bool {
-    let words: Vec<&str> = words.split(' ').chain(["--help"]).collect();
-    let output = command(folder, &words).output().unwrap();
-    output.status.success() || String::from_utf8_lossy(&output.stderr).contains("a value is required")
 }
 
 /// Adds the flags and variables in the help of a command, and those of the commands below it.

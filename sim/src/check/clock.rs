@@ -78,9 +78,6 @@ pub fn judge_lead(
     })
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::check_clock::*;
-
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;

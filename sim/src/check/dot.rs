@@ -55,6 +55,3 @@ fn is_result_of(operation: &KeyOperation, version: &Version, clocks: ClockQualit
         KeyOperation::Get => false,
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::check_dot::*;

@@ -420,9 +420,6 @@ impl Floor {
     }
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::check_facts::*;
-
 /// The hash by which messages with evidence name a key.
 pub(crate) fn evidence_hash(key: &Key) -> u64 {
     let hash = |key: &Key| xxhash_rust::xxh3::xxh3_64(key.as_bytes()).rotate_right(CHUNKS.trailing_zeros());

@@ -53,6 +53,3 @@ pub mod bounded;
 
 pub use dump::Dump;
 pub use violation::{Finding, Phase, Site, Violation};
-
-#[doc(hidden)]
-pub use crate::old_names::paths::check::*;

@@ -108,10 +108,6 @@ impl Storage for SimEngine {
         Ok(pause + (self.persist_duration)(std::mem::take(&mut self.is_dirty)))
     }
 
-    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
-        self.engine.prefetch(table, keys);
-    }
-
     fn has_space(&self) -> bool {
         self.engine.has_space()
     }

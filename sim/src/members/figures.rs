@@ -194,6 +194,3 @@ pub fn report(plan: &MeasurementPlan, mut progress: impl FnMut(&str)) -> String 
     }
     text
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::members_figures::*;

@@ -8,6 +8,3 @@
 pub mod figures;
 pub mod scenarios;
 pub mod world;
-
-#[doc(hidden)]
-pub use crate::old_names::paths::members::*;

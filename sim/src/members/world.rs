@@ -464,6 +464,3 @@ fn react(table: &mut Membership, now: Now, from: &NodeId, message: Message, out:
         other => panic!("a member table does not send {}", codec::name(&other)),
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::members_world::*;

@@ -189,6 +189,3 @@ fn some(rng: &mut Draws) -> BTreeSet<FaultKind> {
     }
     on
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::plan_kinds::*;

@@ -178,9 +178,6 @@ pub fn random_run_with(seed: u64, faults: Faults) -> Scenario {
     operations::add(seed, scenario)
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::plan::*;
-
 #[cfg(test)]
 #[path = "plan_tests.rs"]
 mod tests;

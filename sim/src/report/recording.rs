@@ -549,9 +549,6 @@ fn excerpt(value: &[u8]) -> String {
     line
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::report_recording::*;
-
 #[cfg(test)]
 #[path = "recording_tests.rs"]
 mod tests;

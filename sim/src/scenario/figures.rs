@@ -6,7 +6,6 @@
 use reknit::model::{Policies, Policy, key};
 use reknit::node::buggify::RareBehavior;
 
-use crate::old_names::words as old_words;
 use crate::suggest::instead;
 
 pub use reknit_actor_sim::parts::figures::*;
@@ -39,7 +38,7 @@ pub fn show_bandwidth(bandwidth: Option<u64>) -> String {
 pub fn buggify(text: &str) -> Result<Vec<RareBehavior>, String> {
     let rare = |word: &str| {
         let known =
-            RareBehavior::NAMES.iter().find(|(name, _)| *name == old_words::RARE_BEHAVIOR.current(word));
+            RareBehavior::NAMES.iter().find(|(name, _)| *name == word);
         let names = RareBehavior::NAMES.iter().map(|(name, _)| *name);
         known
             .map(|(_, rare)| *rare)
@@ -88,9 +87,6 @@ pub fn rate(text: &str) -> Result<f64, String> {
     let rate = number.filter(|rate| rate.is_finite() && *rate >= 0.0);
     rate.ok_or_else(|| format!("'{text}' is not a rate; expected one such as 20/s"))
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::scenario_figures::*;
 
 #[cfg(test)]
 #[path = "figures_tests.rs"]

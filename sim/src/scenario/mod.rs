@@ -639,6 +639,3 @@ impl Scenario {
         self.nodes.iter().chain(&self.later)
     }
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::scenario::*;

@@ -27,7 +27,6 @@ use super::tree::{self, Tree};
 use super::{
     ClockModel, Clocks, Disks, Draw, LastPhase, Mix, NetworkModel, NodeConfig, OnCrash, Scenario, Workload,
 };
-use crate::old_names::words as old_words;
 use crate::suggest::{closest, instead};
 
 /// Maximum size of a scenario file.
@@ -105,10 +104,6 @@ fn find(name: &str) -> Result<PathBuf, ScenarioError> {
             return Ok(candidate);
         }
         names.extend(scenarios_in(&folder));
-    }
-    let current = old_words::SCENARIOS.current(name);
-    if current != name {
-        return find(current);
     }
     names.sort();
     names.dedup();
@@ -370,7 +365,7 @@ impl SourceText<'_> {
 
     fn config(&self, value: &Spanned<Tree>, config: &mut NodeConfig) -> ParseResult<()> {
         for (key, value) in self.map(value, "a mapping of the node's configuration keys")? {
-            let field = match old_words::CONFIG.current(&key.value) {
+            let field = match key.value.as_str() {
                 "probe_interval" => &mut config.probe_interval,
                 "suspect_timeout" => &mut config.suspect_timeout,
                 "forget_after" => &mut config.forget_after,
@@ -449,12 +444,12 @@ impl SourceText<'_> {
 
     fn network(&self, value: &Spanned<Tree>, network: &mut NetworkModel) -> ParseResult<()> {
         for (key, value) in self.map(value, "a mapping such as { delay: 1ms..20ms, loss: 1% }")? {
-            match old_words::NETWORK.current(&key.value) {
+            match key.value.as_str() {
                 "delay" => network.delay = self.figure(value, |text| draw(text, duration))?,
                 "loss" => network.loss = self.figure(value, share)?,
                 "duplicate" => network.duplicate = self.figure(value, share)?,
                 "corrupt" => network.corrupt = self.figure(value, share)?,
-                "late" => network.tail = self.figure(value, share)?,
+                "late" | "tail" => network.tail = self.figure(value, share)?,
                 "burst" => network.burst = self.figure(value, bytes)?,
                 "bandwidth" => network.bandwidth = self.figure(value, bandwidth)?,
                 _ => return self.unknown("network", key, &[]),
@@ -680,9 +675,6 @@ fn hours(text: &str) -> Result<Duration, String> {
     let hours = hours.ok_or_else(|| format!("'{text}' is not a number of hours"))?;
     Ok(Duration::from_secs(u64::from(hours) * 3600))
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::scenario_parse::*;
 
 #[cfg(test)]
 #[path = "parse_tests.rs"]

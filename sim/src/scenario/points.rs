@@ -8,8 +8,6 @@ use std::fmt;
 use reknit::node::Output;
 use reknit::protocol::Message;
 
-use crate::old_names::words as old_words;
-
 /// Names of all points, and what a node does there.
 ///
 /// Random runs draw a point by its position, so new points go to the end. The last ones need placement rules.
@@ -57,7 +55,6 @@ impl Point {
 
     /// The point of this name.
     pub fn named(name: &str) -> Option<Point> {
-        let name = old_words::POINTS.current(name);
         POINTS.iter().position(|(known, _)| *known == name).map(Point)
     }
 

@@ -8,7 +8,6 @@ use serde_json::{Map, Value, json};
 use super::fields::FIELDS;
 use super::figures::{duration, share};
 use super::verbs::{CHECKS, OPTIONS, VERBS};
-use crate::old_names::words as old_words;
 
 /// Path of the schema, relative to `scenarios/`.
 pub const PATH: &str = "../docs/scenario.schema.json";
@@ -36,10 +35,8 @@ fn section(name: &str) -> Value {
         let about = format!("{} (default: {})", field.meaning, field.default);
         let entries = shape.as_object_mut().expect("a shape is an object");
         entries.insert("description".to_owned(), json!(about));
-        let renamed = if name == "network" { old_words::NETWORK } else { old_words::CONFIG };
-        for old in renamed.old(field.name) {
-            let about = format!("The old name of `{}`.", field.name);
-            properties.insert(old.to_owned(), json!({ "deprecated": true, "description": about }));
+        if field.name == "late" {
+            properties.insert("tail".to_owned(), shape.clone());
         }
         properties.insert(field.name.to_owned(), shape);
     }
@@ -76,7 +73,7 @@ fn shape(of: &str, name: &str, example: &str) -> Value {
 
 fn step() -> Value {
     let words = alternatives(
-        VERBS.iter().map(|verb| verb.word).chain(old_words::VERBS.0.iter().map(|(old, _)| *old)),
+        VERBS.iter().map(|verb| verb.word),
     );
     let examples = VERBS.iter().flat_map(|verb| verb.examples).map(|example| format!("5s  {example}"));
     let forms = VERBS.iter().map(|verb| format!("{}: {}", verb.forms.join(" | "), verb.meaning));

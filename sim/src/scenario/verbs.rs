@@ -13,7 +13,6 @@ use super::operands::{read_delete, read_get_step, read_put};
 use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
 use super::process::{read_configure, read_stop};
 use super::{Boundary, Expectation, ProcessStep, Step};
-use crate::old_names::words as old_words;
 
 pub use super::operands::OPTIONS;
 
@@ -383,7 +382,7 @@ pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, S
     let word = line.take("a verb")?;
     let verb = VERBS
         .iter()
-        .find(|verb| word.is(verb.word) || old_words::VERBS.old(verb.word).any(|old| word.is(old)));
+        .find(|verb| word.is(verb.word));
     if verb.is_none() && CHECKS.iter().any(|check| word.is(check.word) && check.word != "replicas") {
         return Err(word.error(format!("'{0}' is a check; as a step, write 'expect {0} …'", word.text)));
     }
@@ -438,9 +437,6 @@ fn with_form(error: SyntaxError, verb: &Verb, line: &LineReader<'_>) -> SyntaxEr
 fn one_node(line: &mut LineReader<'_>, step: fn(String) -> Step) -> Result<Vec<Step>, SyntaxError> {
     Ok(vec![step(line.node()?)])
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::scenario_verbs::*;
 
 #[cfg(test)]
 #[path = "verbs_tests.rs"]

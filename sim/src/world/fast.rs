@@ -463,9 +463,6 @@ impl FastWorld {
     }
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::world_fast::*;
-
 #[cfg(test)]
 #[path = "fast_tests.rs"]
 mod tests;

@@ -202,9 +202,6 @@ fn restored_image(image: &DiskImage) -> DiskImage {
     disk.image()
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::world_full::*;
-
 #[cfg(test)]
 #[path = "full_tests.rs"]
 mod tests;

@@ -36,8 +36,5 @@ pub struct FinishedWorld {
     pub nodes: Vec<NodeSummary>,
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::world::*;
-
 #[cfg(test)]
 mod expectation_tests;

@@ -81,10 +81,6 @@ impl Storage for AnyStore {
         self.0.persist()
     }
 
-    fn prefetch(&self, table: Table, keys: &[&[u8]]) {
-        self.0.prefetch(table, keys);
-    }
-
     fn take_sync_time(&mut self) -> Duration {
         self.0.take_sync_time()
     }
@@ -190,10 +186,6 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
 
     fn set_links(&mut self, links: LinkView) {
         self.0.set_links(links);
-    }
-
-    fn prefetch(&self, inputs: &[Input]) {
-        self.0.prefetch(inputs);
     }
 
     fn budget(&self) -> Option<&Arc<TurnBudget>> {

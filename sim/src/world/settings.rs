@@ -178,6 +178,3 @@ pub fn convergence_bound(timing: &Timing, nodes: usize) -> Duration {
         + timing.scrub_interval.unwrap_or_default() * 2
         + session * sessions
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::world_settings::*;

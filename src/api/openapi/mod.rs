@@ -19,7 +19,6 @@ use serde_json::{Map, Value as Json, json};
 use super::media;
 use super::problem::ProblemDocument;
 use super::routes::ROUTES;
-use crate::old_names;
 use operation::{Generators, REQUEST_ID, RETRY_AFTER, header_of};
 
 /// The place of the schemas within the document.
@@ -55,7 +54,7 @@ fn document() -> Json {
     let problem = generators.responses.subschema_for::<ProblemDocument<'static>>();
     let mut schemas = generators.requests.take_definitions(true);
     schemas.extend(generators.responses.take_definitions(true));
-    let document = json!({
+    json!({
         "openapi": "3.1.0",
         "info": {
             "title": "Reknit",
@@ -84,17 +83,13 @@ fn document() -> Json {
                 },
             },
         },
-    });
-    old_names::http::describe(document)
+    })
 }
 
 fn configure(settings: &mut SchemaSettings) {
     settings.definitions_path = SCHEMAS.into();
     settings.meta_schema = None;
 }
-
-#[doc(hidden)]
-pub use crate::old_names::paths::api_openapi::*;
 
 #[cfg(test)]
 mod tests;

@@ -374,7 +374,7 @@ pub const EXPORT: &[ApiOperation] = &[ApiOperation {
     method: "get",
     id: "export",
     about: "Exports all versions with their metadata, tombstones included",
-    parameters: &[&PREFIX, &ORPHANED, &OLD_ORPHANED],
+    parameters: &[&PREFIX, &ORPHANED],
     body: None,
     responses: &[ResponseSpec::new(
         200,

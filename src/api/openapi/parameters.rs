@@ -4,7 +4,6 @@ use serde_json::{Value as Json, json};
 
 use super::operation::Parameter;
 use crate::api::{changes, conflicts, history, list};
-use crate::old_names;
 
 const fn query(name: &'static str, about: &'static str, shape: fn() -> Json) -> Parameter {
     Parameter { name, place: "query", about, shape }
@@ -109,7 +108,6 @@ pub static WITHOUT: Parameter = query("without", "Shows the owners as if this me
 pub static PEER: Parameter = query("peer", "The name of the member to sync with", text);
 pub static ORPHANED: Parameter =
     query("orphaned", "Exports orphaned versions instead: old versions that could be deleted data", switch);
-pub static OLD_ORPHANED: Parameter = query(old_names::http::ORPHANED, "The old name of `orphaned`", switch);
 pub static DRY_RUN: Parameter = query("dry_run", "Only counts the differences", switch);
 pub static EVENTS_SINCE: Parameter = query("since", "The `id` of the last known event, or `now`", text);
 pub static EVENT: Parameter = query("event", "Only events with this name", text);

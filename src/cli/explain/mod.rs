@@ -22,7 +22,6 @@ use crate::client::{ClientError, HttpClient};
 use crate::explain::replay::{self, ReplayOptions};
 use crate::explain::{self, FactsOfKey, KnownCast, ValueAccount, value_text};
 use crate::model::{Key, WallTime};
-use crate::old_names;
 use crate::text::{is_standard_stream, printable};
 use witness::{MemberWitness, origin_of};
 
@@ -235,7 +234,7 @@ impl<'a> Hearing<'a> {
             json!({ "member": id, "holds": kind(&version), "place": place, "version": version, "author": author, "excerpt": excerpt })
         };
         let mut rows =
-            Vec::from_iter(versions.into_iter().map(old_names::kv::explained).enumerate().map(row));
+            Vec::from_iter(versions.into_iter().enumerate().map(row));
         if witness.has_open_poll {
             rows[0]["open_poll"] = true.into();
         }

@@ -25,7 +25,6 @@ use super::progress::ProgressLine;
 use super::show::{print, print_rows, show, status_table, warn};
 use crate::cli::input::InputFile;
 use crate::client::HttpClient;
-use crate::old_names;
 use check::ImportCheck;
 use redis::{RedisOrigin, RedisRecords};
 use send::{ImportResume, NumberedRecord};
@@ -122,15 +121,8 @@ impl ImportArguments {
         source: &InputFile,
         head: &[u8],
     ) -> Result<(), CliFailure> {
-        let mut records =
-            match ImportRecords::new(ProgressLine::new(head.chain(source)), self.format, self.encoding) {
-                Err(ImportError::File(why))
-                    if why == reader::EMPTY && old_names::kv::may_be_empty_export(&self.file) =>
-                {
-                    return self.send_versions(client, output, std::iter::empty());
-                }
-                records => records.map_err(|error| self.refused(error))?,
-            };
+        let text = ProgressLine::new(head.chain(source));
+        let mut records = ImportRecords::new(text, self.format, self.encoding).map_err(|error| self.refused(error))?;
         let mut rest =
             records.by_ref().enumerate().filter(|(number, read)| !self.skips(*number, read)).peekable();
         let is_export = |read: &Result<ImportRecord, _>| {

@@ -15,7 +15,6 @@ use crate::text::{self, TextReader};
 /// The format and the header of a file must show within this many bytes.
 const HEAD_BYTES: u64 = 256 << 10;
 /// The error of a file without content.
-pub(super) const EMPTY: &str = "the file is empty";
 
 type WholeText<R> = Chain<Cursor<Vec<u8>>, TextReader<R>>;
 
@@ -54,7 +53,7 @@ impl<R: Read> ImportRecords<R> {
         let start = String::from_utf8_lossy(&head).replace('\r', "\n");
         let is_empty = start.chars().all(text::is_blank) && (head.len() as u64) < HEAD_BYTES;
         if is_empty && !matches!(format, ImportFormat::Export | ImportFormat::Json) {
-            return Err(ImportError::File(EMPTY.into()));
+            return Err(ImportError::File("the file is empty".into()));
         }
         let mut remarks = FileRemarks::default();
         let text = Cursor::new(head.clone()).chain(text);

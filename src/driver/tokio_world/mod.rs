@@ -31,6 +31,3 @@ pub use peers::{Peers, PeersSettings};
 pub use reknit_actor::parts::SystemClock;
 pub use thread::{LoopFailure, LoopThread, REOPEN_INTERVAL, connect_engine, spawn_loop};
 pub use tls::Tls;
-
-#[doc(hidden)]
-pub use crate::old_names::paths::driver_tokio_world::*;

@@ -157,9 +157,6 @@ impl Pair {
     }
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::driver_tokio_world_tls::*;
-
 #[cfg(test)]
 #[path = "tls_tests.rs"]
 mod tests;

@@ -9,7 +9,6 @@ use tokio_util::sync::CancellationToken;
 use tower::ServiceExt;
 
 use super::connection_slot::ConnectionSlot;
-use super::reusable_timer::ReusableTimer;
 use crate::driver::tokio_world::tls::PeerCertificate;
 
 /// Answers requests. Each connection has its own clone.
@@ -31,8 +30,6 @@ pub struct ConnectionInfo {
     pub(super) slot: Option<ConnectionSlot>,
     /// Cancelled once the connection has to close.
     pub closing: CancellationToken,
-    /// Unused; earlier releases offered it.
-    pub timer: ReusableTimer,
 }
 
 impl ConnectionInfo {
@@ -44,7 +41,6 @@ impl ConnectionInfo {
             certificate: None,
             slot: None,
             closing: CancellationToken::new(),
-            timer: ReusableTimer::default(),
         }
     }
 

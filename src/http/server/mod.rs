@@ -15,7 +15,6 @@ mod polling;
 mod reaper;
 mod rejection;
 mod request_slots;
-mod reusable_timer;
 #[cfg(test)]
 pub(crate) mod testbed;
 
@@ -43,7 +42,6 @@ use metrics::OpenConnection;
 use reaper::ConnectionReaper;
 pub use rejection::Rejection;
 use request_slots::RetryPacing;
-pub use reusable_timer::ReusableTimer;
 
 /// Connections that the kernel queues until they are accepted.
 const BACKLOG: u32 = 1024;

@@ -463,8 +463,5 @@ fn some_of(mut from: Vec<NodeId>, count: usize, rng: &mut impl Rng) -> Vec<NodeI
     chosen.to_vec()
 }
 
-#[doc(hidden)]
-pub use crate::old_names::paths::protocol_membership::*;
-
 #[cfg(test)]
 mod tests;

@@ -4,6 +4,3 @@ pub mod codec;
 mod compression;
 pub(crate) mod kinds;
 pub mod message;
-
-#[doc(hidden)]
-pub use crate::old_names::paths::protocol_wire::*;

@@ -33,5 +33,3 @@ pub mod progress;
 pub mod page;
 pub mod perfetto;
 pub mod shiviz;
-
-mod old_names;
