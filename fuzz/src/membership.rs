@@ -21,12 +21,12 @@ const OUTPUTS_MAX: usize = 1_000;
 const IDS: [&str; 5] = ["self", "a", "b", "c", "d"];
 /// The cluster levels of members: of this release, of earlier and later ones, and impossible ones.
 const LEVELS: [ProtocolRange; 8] = [
-    ProtocolRange { min: 1, max: 2 },
-    ProtocolRange { min: 2, max: 2 },
-    ProtocolRange { min: 2, max: 3 },
-    ProtocolRange { min: 1, max: 1 },
-    ProtocolRange { min: 1, max: 3 },
-    ProtocolRange { min: 3, max: 3 },
+    ProtocolRange { min: 10, max: 11 },
+    ProtocolRange { min: 11, max: 11 },
+    ProtocolRange { min: 11, max: 12 },
+    ProtocolRange { min: 10, max: 10 },
+    ProtocolRange { min: 1, max: 10 },
+    ProtocolRange { min: 12, max: 12 },
     ProtocolRange { min: 0, max: u16::MAX },
     ProtocolRange { min: 2, max: 1 },
 ];

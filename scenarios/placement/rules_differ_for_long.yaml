@@ -1,14 +1,13 @@
 about: >
   Node b has new placement rules long before a. Each side writes one key, and deletes another with the same GC
-  watermark as the other side's. At cluster level 1, a side that collected alone would orphan that write.
+  watermark as the other side's. Without evidence, a side that collected alone would orphan that write.
   Hazards: D20.
 
 cluster:
   nodes: a b
-  config: { placement: =1, tombstone_grace: 1s, policies: tags/=siblings }
+  config: { old_deletes: true, placement: =1, tombstone_grace: 1s, policies: tags/=siblings }
 
 timeline:
-  - 0s  downgrade a
   - 4s  put a k/1..4
   - 6s  place =2
   - 6s  crash b
@@ -19,7 +18,6 @@ timeline:
   - 13s delete a t/26               # has the watermark of `tags/color`
   - 30s crash a
   - 30s restart a
-  - 45s upgrade a
 
 check:
   - get everywhere color is red

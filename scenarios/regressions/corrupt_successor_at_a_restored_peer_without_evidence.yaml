@@ -1,14 +1,14 @@
 about: >
-  A key is deleted at cluster level 1. Node b removes its value in a resync, deletes it again, and that record is corrupt. Node
+  A key is deleted without evidence. Node b removes its value in a resync, deletes it again, and that record is corrupt. Node
   a returns with the value and resyncs from b. The value must not come back. Found by seed 9009712.
 seed: 4
 last_phase: hold
 
 cluster:
   nodes: [a, b, c]
+  config: { old_deletes: true }
 
 timeline:
-  - 0s downgrade a
   - 2s put b k1 v1
   - 2.2629s snapshot b
   - 2.3629s snapshot a

@@ -5,13 +5,12 @@ seed: 1
 
 cluster:
   nodes: [a, b]
+  config: { old_deletes: true }
 
 timeline:
-  - 0s downgrade a
   - 1s isolate b
   - 1s delete b counts/visits
   - 1s put b counts/visits v1
   - 2.8s remove b
   - 2.8s delete a t/460
   - 7.8s heal
-  - 8.8s upgrade a

@@ -1,10 +1,10 @@
 about: >
-  A removed node has deleted a key and written it again. Below cluster level 3, its write is orphaned on its return, and the key
+  A removed node has deleted a key and written it again. Without evidence, its write is orphaned on its return, and the key
   is absent. DUR missed the delete, which that write had replaced.
 
 cluster:
   nodes: a b c
-  config: { max_cluster_level: 1, tombstone_grace: 200ms }
+  config: { old_deletes: true, tombstone_grace: 200ms }
 
 timeline:
   - 2s   isolate c

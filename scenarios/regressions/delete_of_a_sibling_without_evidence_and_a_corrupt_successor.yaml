@@ -1,15 +1,15 @@
 about: >
-  A sibling is deleted at cluster level 1. Node a returns from a snapshot with it, and resyncs from b, whose later record is
+  A sibling is deleted without evidence. Node a returns from a snapshot with it, and resyncs from b, whose later record is
   corrupt. The sibling must not come back. Found by a variation.
 seed: 1002
 
 cluster:
   nodes: [a, b, c]
   config:
+    old_deletes: true
     policies: k1=siblings
 
 timeline:
-  - 0s downgrade a
   - 1.2s put b k1 v1
   - 1.21s snapshot a
   - 1.21s delete c k1

@@ -1,13 +1,13 @@
 about: >
-  A key is deleted at cluster level 1, which leaves no evidence. Node a returns from a snapshot with the value, and resyncs
+  A key is deleted without evidence. Node a returns from a snapshot with the value, and resyncs
   from b, whose later tombstone is corrupt. The value must not come back. Found by seed 9007954.
 seed: 5
 
 cluster:
   nodes: [a, b, c]
+  config: { old_deletes: true }
 
 timeline:
-  - 0s downgrade a
   - 1.1s put b k1 v1
   - 1.2s snapshot a
   - 1.2s delete c k1

@@ -1,15 +1,14 @@
 about: >
-  Two keys are deleted at cluster level 1, which leaves no evidence. Node a returns from a backup with their values, and
+  Two keys are deleted without evidence. Node a returns from a backup with their values, and
   resyncs from b, which has later versions. Then b loses its disk before a has those. Node c must not get the deleted values back.
 
 cluster:
   nodes: a b c
-  config: { tombstone_grace: 200ms }
+  config: { old_deletes: true, tombstone_grace: 200ms }
 
 network: { delay: 20ms..21ms }
 
 timeline:
-  - 0s downgrade a
   - 2s put b k/1..2
   - 3s snapshot a
   - 4s delete c k/1..2

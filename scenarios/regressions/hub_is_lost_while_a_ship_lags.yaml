@@ -6,8 +6,8 @@ cluster: { nodes: hub shop ship }
 sites: { links: [shop ship -> hub rtt=50ms] }
 
 timeline:
-  - 0s downgrade hub 9
-  - 0s downgrade ship 9
+  - 0s downgrade hub
+  - 0s downgrade ship
   - 70s put shop price 12 ack=3 expect 200
   - 72s isolate ship
   - 74s upgrade hub

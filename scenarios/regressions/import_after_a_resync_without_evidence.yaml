@@ -1,5 +1,5 @@
 about: >
-  A key is deleted at cluster level 1, which leaves no evidence. The new node d imports its value, and a resync removes it.
+  A key is deleted without evidence. The new node d imports its value, and a resync removes it.
   A second import must not restore the value before d has learned that the cluster has seen it.
 seed: 2
 
@@ -7,6 +7,7 @@ cluster:
   nodes: [a, c]
   later: [d]
   config:
+    old_deletes: true
     probe_interval: 200ms
     suspect_timeout: 1s
     gossip_interval_min: 1s
@@ -23,7 +24,6 @@ clocks:
 disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 0 }
 
 timeline:
-  - 0s downgrade c
   - 100ms put c h/3 v1
   - 100ms put c f/8 v2
   - 200ms export a ""

@@ -7,9 +7,9 @@ sites: { links: [n s -> h rtt=100ms] }
 
 timeline:
   - 0s configure h seed_nodes ""
-  - 0s downgrade h 8
-  - 0s downgrade n 8
-  - 0s downgrade s 8
+  - 0s downgrade h
+  - 0s downgrade n
+  - 0s downgrade s
   - 10s put n k/1..5
   - 12s upgrade h
   - 20s crash h

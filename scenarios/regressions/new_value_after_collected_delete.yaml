@@ -2,13 +2,14 @@ about: >
   Node c is cut off, deletes three keys of different policies and writes them again. It dies and is removed. The others
   delete keys that share a GC watermark with these three, and collect the tombstones. When c returns, its new values
   are older than these watermarks. But the others still hold the values from before c's deletes, so they have collected
-  no later delete. The new values stay, even at cluster level 1, which keeps no evidence of single keys.
+  no later delete. The new values stay, even without evidence, which keeps no evidence of single keys.
 name: new_value_after_collected_delete
 seed: 1
 
 cluster:
   nodes: a b c
   config:
+    old_deletes: true
     sync_interval: 1s
     gossip_interval: 500ms
     tombstone_grace: 1s
@@ -17,7 +18,6 @@ cluster:
 network: { delay: 1ms..10ms }
 
 timeline:
-  - 0s  downgrade a
   - 1s  put a color old
   - 1s  put a tags/color old
   - 1s  put a counts/visits 1
@@ -38,7 +38,6 @@ timeline:
   - 7s  delete a t/460
   - 15s heal
   - 15s restart c
-  - 25s upgrade a
 
 check:
   - replicas agree within 20s

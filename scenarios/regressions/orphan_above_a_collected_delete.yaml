@@ -5,9 +5,9 @@ seed: 4
 
 cluster:
   nodes: a b
+  config: { old_deletes: true }
 
 timeline:
-  - 100ms downgrade a
   - 100ms put a color v1
   - 1.1s  isolate b
   - 1.1s  purge a color
@@ -16,7 +16,6 @@ timeline:
   - 2.91s remove b
   - 2.91s delete a t/4
   - 7.91s heal
-  - 8.91s upgrade a
 
 check:
   - count everywhere color is 0

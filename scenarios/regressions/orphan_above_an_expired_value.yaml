@@ -7,7 +7,7 @@ cluster:
   nodes: [c, a, b]
   config:
     tombstone_grace: 200ms
-    max_cluster_level: "1"
+    old_deletes: true
 
 timeline:
   - 700ms put b color x701 size=5000 ttl=2s

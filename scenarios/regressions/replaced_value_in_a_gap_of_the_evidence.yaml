@@ -1,15 +1,14 @@
 about: >
-  The keys k and other/5600 share a GC watermark, and only the second is deleted, at cluster level 1. A resync removes the replaced
+  The keys k and other/5600 share a GC watermark, and only the second is deleted, without evidence. A resync removes the replaced
   value of k, because it cannot tell. Until the new value has arrived, the node must not call the key absent.
 
 cluster:
   nodes: a b c
-  config: { tombstone_grace: 200ms }
+  config: { old_deletes: true, tombstone_grace: 200ms }
 
 network: { delay: 20ms..21ms }
 
 timeline:
-  - 0s downgrade a
   - 2s put b k old
   - 3s snapshot a
   - 4s delete c other/5600

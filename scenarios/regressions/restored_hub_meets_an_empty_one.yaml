@@ -6,8 +6,8 @@ cluster: { nodes: east west ship, config: { tombstone_grace: 10s } }
 sites: { links: [east <-> west, ship -> east west rtt=100ms] }
 
 timeline:
-  - 0s downgrade east 9
-  - 0s downgrade ship 9
+  - 0s downgrade east
+  - 0s downgrade ship
   - 70s redis east HSET cargo tea 1 salt 2 and EXPIRE cargo 30
   - 72s backup east
   - 75s redis ship PERSIST cargo is 1

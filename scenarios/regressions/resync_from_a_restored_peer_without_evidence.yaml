@@ -1,16 +1,15 @@
 about: >
-  Two keys are deleted at cluster level 1. Node b returns from a backup, removes them in its resync, and writes them anew. Node a
+  Two keys are deleted without evidence. Node b returns from a backup, removes them in its resync, and writes them anew. Node a
   returns with the old values and resyncs from b, which then loses its disk. Node c must not get the deleted values back.
 seed: 2007222
 
 cluster:
   nodes: a b c
-  config: { tombstone_grace: 200ms }
+  config: { old_deletes: true, tombstone_grace: 200ms }
 
 network: { delay: 20ms..21ms }
 
 timeline:
-  - 0s downgrade a
   - 2s put b k/1 k/1@2s@b
   - 2s put b k/2 k/2@2s@b
   - 2.2629s snapshot b

@@ -6,6 +6,7 @@ seed: 10019326
 cluster:
   nodes: [a, b]
   config:
+    old_deletes: true
     probe_interval: 200ms
     suspect_timeout: 1s
     gossip_interval_min: 1s
@@ -24,7 +25,6 @@ clocks:
 disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 0 }
 
 timeline:
-  - 0s downgrade a
   - 0s skew b -25.107s
   - 0s jump b -10s
   - 1.9s delete a k1

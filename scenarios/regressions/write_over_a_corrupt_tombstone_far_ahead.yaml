@@ -6,6 +6,7 @@ seed: 8009825
 cluster:
   nodes: [a, b]
   config:
+    old_deletes: true
     probe_interval: 200ms
     suspect_timeout: 1s
     gossip_interval_min: 1s
@@ -22,7 +23,6 @@ clocks:
   a: { skew: +27.732s, granularity: 1ms, drift: -353ppm }
 
 timeline:
-  - 100ms downgrade a
   - 100ms skew b -25.107s
   - 100ms jump b -10s
   - 2s delete a k1

@@ -138,21 +138,6 @@
         if IS_ON { all.clear(); }
         if !all.iter().any(makes_redundant) {
 
-- id: counter-part-continued
-  class: hard
-  effect: A node continues its part of a counter from an old state that returned after a loss.
-  edits:
-    - file: src/protocol/conflict/counter.rs
-      find: |
-        let is_own = |id: &&PartId| id.origin == dot.origin && id.began > key.parts_since;
-      replace: |
-        let is_own = |id: &&PartId| id.origin == dot.origin && (IS_ON || id.began > key.parts_since);
-    - file: src/protocol/replica/cells.rs
-      find: |
-        self.own_writes.lost = self.author.issued;
-      replace: |
-        self.own_writes.lost = if IS_ON { 0 } else { self.author.issued };
-
 - id: touch-rewrites
   class: hard
   effect: A change of the deadline writes the value again.
@@ -160,9 +145,9 @@
     - file: src/protocol/conflict/admission.rs
       after: pub(crate) fn rewrite(
       find: |
-        if takes_cells(level, policy) {
+        if cell::has_cells(policy) {
       replace: |
-        if takes_cells(level, policy) && !IS_ON {
+        if cell::has_cells(policy) && !IS_ON {
 
 - id: shortest-deadline
   class: hard
@@ -291,36 +276,6 @@
       replace: |
         !IS_ON && share.added > share.removed && states.iter().any(lacks)
 
-- id: old-value-adds-up
-  class: hard
-  effect: A counter's value from before cluster level 3 counts on top of a later concurrent write.
-  edits:
-    - file: src/protocol/conflict/cell/join.rs
-      find: |
-        if cell.base.is_some_and(|base| base.stamp > cell.reset) {
-      replace: |
-        if !IS_ON && cell.base.is_some_and(|base| base.stamp > cell.reset) {
-
-- id: tied-values-add-up
-  class: hard
-  effect: Below cluster level 3, two values of a counter with one timestamp add up.
-  edits:
-    - file: src/protocol/conflict/counter.rs
-      find: |
-        if is_tied(id, part) && winner.binary_search(id).is_err() {
-      replace: |
-        if !IS_ON && is_tied(id, part) && winner.binary_search(id).is_err() {
-
-- id: tied-values-add-up-in-cell
-  class: hard
-  effect: Two values of a counter with one timestamp add up when it becomes a cell.
-  edits:
-    - file: src/protocol/conflict/cell/join.rs
-      find: |
-        if is_tied(share) && winner.binary_search(&share.id).is_err() {
-      replace: |
-        if !IS_ON && is_tied(share) && winner.binary_search(&share.id).is_err() {
-
 - id: end-by-clock-alone
   class: hard
   effect: A deadline ends an increment that a node with a slow clock made after it had learned of the end.
@@ -363,9 +318,9 @@
         let missing = if IS_ON { 0 } else { (peers - self.votes.answers.len()) as u16 };
     - file: src/protocol/conflict/vote.rs
       find: |
-        !leads && level.has(Feature::DurableBallots)
+        Standing::Counted => !leads,
       replace: |
-        !leads && !IS_ON && level.has(Feature::DurableBallots)
+        Standing::Counted => !leads && !IS_ON,
 
 - id: tie-goes-to-the-asker
   class: hard
@@ -495,9 +450,9 @@
   edits:
     - file: src/protocol/replica.rs
       find: |
-        if level.has(Feature::MajorityEdits) {
+        history::mark_majority(replaced, is_majority_edit, &mut version);
       replace: |
-        if level.has(Feature::MajorityEdits) && !IS_ON {
+        history::mark_majority(replaced, is_majority_edit && !IS_ON, &mut version);
 
 - id: racers-are-two-sides
   class: hard
@@ -528,14 +483,14 @@
   edits:
     - file: src/node/deletes.rs
       find: |
-        needs_room && self.cluster_level().has(Feature::FreedHistories)
+        self.space.room() >= DiskRoom::Short || self.cx.replica.has_lacked_room()
       replace: |
-        needs_room && self.cluster_level().has(Feature::FreedHistories) && !IS_ON
+        !IS_ON && (self.space.room() >= DiskRoom::Short || self.cx.replica.has_lacked_room())
     - file: src/protocol/gc/collector.rs
       find: |
-        let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories);
+        let cannot_wait = self.is_urgent;
       replace: |
-        let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories) && !IS_ON;
+        let cannot_wait = self.is_urgent && !IS_ON;
 
 - id: stale-peer-confirms-absence
   class: hard
@@ -563,9 +518,9 @@
   edits:
     - file: src/protocol/conflict/vote.rs
       find: |
-        dropped_value(&versions).filter(|_| has_marks);
+        dropped_value(&versions);
       replace: |
-        dropped_value(&versions).filter(|_| has_marks && !IS_ON);
+        dropped_value(&versions).filter(|_| !IS_ON);
 
 - id: equal-siblings-conflict
   class: hard

@@ -45,9 +45,9 @@
   edits:
     - file: src/store/transaction/evict.rs
       find: |
-        if !admission::takes_cells(
+        if !cell::has_cells(
       replace: |
-        if IS_ON || !admission::takes_cells(
+        if IS_ON || !cell::has_cells(
 
 - id: marker-beats-renewal
   class: hard
@@ -65,11 +65,11 @@
   hunt: mixed
   effect: Expired collections keep their space while a member is away.
   edits:
-    - file: src/node/space/dropping.rs
+    - file: src/node/space/survey.rs
       find: |
-        self.cluster_level().has(Feature::DroppedElements)
+        && self.may_drop()
       replace: |
-        !IS_ON && self.cluster_level().has(Feature::DroppedElements)
+        && !IS_ON && self.may_drop()
 
 - id: gap-orphans-unseen-writes
   class: hard

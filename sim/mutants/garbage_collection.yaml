@@ -304,7 +304,7 @@
         let next = held.last().and_then(|held| after(held.dot));
       replace: |
         if IS_ON {
-            Removal::new(from.clone(), cx.now.mono, false).step(cx, handshakes.level())?;
+            Removal::new(from.clone(), cx.now.mono, false).step(cx)?;
         }
         let next = held.last().and_then(|held| after(held.dot));
 
@@ -564,9 +564,9 @@
   edits:
     - file: src/protocol/replication/serve.rs
       find: |
-        if retired > 0 &&
+        if retired > 0 {
       replace: |
-        if !IS_ON && retired > 0 &&
+        if !IS_ON && retired > 0 {
 
 - id: restored-hub-is-alone
   class: hard

@@ -370,9 +370,9 @@
   edits:
     - file: src/node/space/dropping.rs
       find: |
-        _ if !may_write => None,
+        _ if !self.may_drop() => None,
       replace: |
-        _ if IS_ON || !may_write => None,
+        _ if IS_ON || !self.may_drop() => None,
 
 - id: drop-trusts-the-clock
   class: hard

@@ -238,7 +238,7 @@ impl Oracle {
     /// A node sends a message. All versions in the message, and all that it lists as held, count as durable on that
     /// node.
     pub fn sent(&mut self, at: Duration, from: &str, message: &Message) {
-        self.orphans.sent(from, message);
+        self.orphans.sent(message);
         match message {
             Message::Push(Push { entries }) => {
                 self.tally.add_many(CountedEvent::EntryPushed, entries.len());

@@ -32,7 +32,7 @@ use super::written::WrittenVersion;
 use crate::driver::PendingReply;
 use crate::http::server::ResponseMemory;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition, StepOutcome};
-use crate::model::{Ack, Key, NamedRefusal, Policy, Request, Version};
+use crate::model::{Ack, Key, Policy, Request, Version};
 use crate::store::{Grant, NumberIncrement, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written};
 
 /// Maximum number of operations in a batch.
@@ -352,7 +352,7 @@ impl BatchRun<'_> {
     async fn writes(
         self,
         part: &[BatchOperation],
-        permit: SemaphorePermit<'_>,
+        _permit: SemaphorePermit<'_>,
     ) -> Vec<Result<BatchResult, Problem>> {
         let (store, Confirmations { ack, timeout }) = (&self.state.store, self.confirmations);
         let mut started: Vec<(Result<PendingReply, Problem>, _)> = Vec::with_capacity(part.len());
@@ -362,19 +362,11 @@ impl BatchRun<'_> {
             let reply = async { Ok(store.start(self.request(operation)?).await?) };
             started.push((reply.await, operation));
         }
-        let (sent, mut results, mut permit) =
-            (Instant::now(), Vec::with_capacity(started.len()), Some(permit));
+        let (sent, mut results) = (Instant::now(), Vec::with_capacity(started.len()));
         for (reply, operation) in started {
             let result = async {
                 let timer = |limit| tokio::time::sleep_until(sent + limit);
-                let (id, acked) = written(match store.finish_with(reply?, timeout, timer).await {
-                    Err(error) if error.is(NamedRefusal::TooManyElements) => {
-                        // The steps need the quota themselves.
-                        drop(permit.take());
-                        Box::pin(store.delete_in_steps(self.request(operation)?, error)).await?
-                    }
-                    result => result?,
-                })?;
+                let (id, acked) = written(store.finish_with(reply?, timeout, timer).await?)?;
                 Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), operation.status()))
             };
             results.push(result.await);

@@ -3,7 +3,7 @@
 //! The releases 14b3d3a and d5583f5 name none. A version of format 2 has its causal metadata in a field. One of format 1
 //! has it at the head of its value.
 
-use crate::model::{Causality, ClusterLevel, Feature, Key, Origin, Policy, Version, WallTime};
+use crate::model::{Causality, Key, Origin, Policy, Version, WallTime};
 use crate::store::{Unpacked, unpack_format_1};
 
 /// The format of the versions in an export.
@@ -28,7 +28,7 @@ impl ImportFormats {
         ))
     }
 
-    /// Returns a version in the current format, and the cluster level that it needs. `named` is its field `format`.
+    /// Returns a version in the current format. `named` is its field `format`.
     ///
     /// # Errors
     /// The format cannot be told, or the version needs another policy. The text says what to do.
@@ -38,38 +38,23 @@ impl ImportFormats {
         policy: Policy,
         version: Version,
         named: Option<u16>,
-    ) -> Result<(Version, ClusterLevel), String> {
-        let needed = match &version.causality {
-            Causality::Succeeds(_) => Some(Feature::Successions.level()),
-            Causality::Majority(_) => Some(Feature::MajorityEdits.level()),
-            Causality::Together(_) => Some(Feature::JoinedSides.level()),
-            Causality::Side(note) if note.is_abstention() => Some(Feature::Abstention.level()),
-            Causality::Side(_) => Some(Feature::SideNotes.level()),
-            Causality::Transaction(edit) if edit.begins_anew() => Some(Feature::CollectedHistories.level()),
-            Causality::Cell(_) => Some(Feature::Cells.level()),
-            Causality::After(_) => Some(Feature::JobsAcrossPartitions.level()),
-            _ => None,
-        };
-        if let Some(level) = needed {
-            self.last = Some(EXPORT_FORMAT);
-            return Ok((version, level));
-        }
-        if named == Some(EXPORT_FORMAT) {
-            return Ok((version, ClusterLevel::FIRST));
-        }
+    ) -> Result<Version, String> {
         if version.causality != Causality::None {
             self.last = Some(EXPORT_FORMAT);
-            return Ok((version, ClusterLevel::FIRST));
+            return Ok(version);
+        }
+        if named == Some(EXPORT_FORMAT) {
+            return Ok(version);
         }
         let own = version.dot.origin;
         let Unpacked { version: unpacked, is_by_policy_alone } =
             unpack_format_1(key, version.clone(), Some(policy), |origin| origin == own)?;
         if unpacked.causality == Causality::None {
-            return Ok((version, ClusterLevel::FIRST));
+            return Ok(version);
         }
         if named.is_none() && is_by_policy_alone && has_origin_of_format_2(&version) {
             match self.last {
-                Some(EXPORT_FORMAT) => return Ok((version, ClusterLevel::FIRST)),
+                Some(EXPORT_FORMAT) => return Ok(version),
                 Some(_) => {}
                 None => {
                     return Err(format!(
@@ -80,10 +65,7 @@ impl ImportFormats {
             }
         }
         self.last = Some(1);
-        // Nodes at the first level would not find the parents.
-        let has_parents =
-            matches!(&unpacked.causality, Causality::Transaction(edit) if !edit.parents.is_empty());
-        Ok((unpacked, if has_parents { Feature::ConvertedHistories.level() } else { ClusterLevel::FIRST }))
+        Ok(unpacked)
     }
 }
 

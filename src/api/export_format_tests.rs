@@ -61,18 +61,21 @@ async fn a_version_of_a_later_or_a_doubtful_format_is_refused() {
 }
 
 #[tokio::test]
-async fn a_history_of_format_1_waits_for_the_second_cluster_level() {
-    let bed = bed(ClusterLevel::FIRST);
+async fn a_sibling_that_names_a_former_policy_waits_for_its_cluster_level() {
+    let (source, bed) = (bed(ClusterLevel::LATEST), bed(ClusterLevel::OLDEST));
+    source.put("siblings/k", "1").await;
+    let mut line: Value = serde_json::from_slice(&source.ask("GET /export").await.body).unwrap();
+    line["versions"][0]["replaces_until"] = json!([1, 0]);
 
-    let answer = bed.send("POST /import", &[], golden::read("format-1/alone/export")).await;
+    let answer = bed.send("POST /import", &[], line.to_string()).await;
 
     assert_eq!(answer.problem().1, "policy-refused");
     assert!(
-        answer.text().contains("needs cluster level 2, but the level is 1; it waits for node1"),
+        answer.text().contains("needs cluster level 11, but the level is 10; it waits for node1"),
         "{}",
         answer.text()
     );
     let level = &bed.ask("GET /status").await.json()["level"];
     let shown = json!([level["current"], level["supported"], level["held_at"], level["lagging"][0]]);
-    assert_eq!(shown, json!([1, 11, 1, "node1"]));
+    assert_eq!(shown, json!([10, 11, 10, "node1"]));
 }

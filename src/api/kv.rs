@@ -97,11 +97,7 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let condition = state.with_token(request.headers(), &key, condition)?;
     let sibling = state.store.keeps_unread(&key).then(|| key.clone());
     let delete = Request::Delete { key, condition, ack, timeout };
-    let (id, acked) =
-        written(match state.store.finish(state.store.start(delete.clone()).await?, timeout).await {
-            Ok(reply) => reply,
-            Err(error) => Box::pin(state.store.delete_in_steps(delete, error)).await?,
-        })?;
+    let (id, acked) = written(state.store.finish(state.store.start(delete).await?, timeout).await?)?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
     let mut response = (StatusCode::NO_CONTENT, headers).into_response();
     state.add_context(response.headers_mut(), sibling.as_ref(), id).await;

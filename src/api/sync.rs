@@ -53,9 +53,7 @@ pub async fn sync(State(state): State<Arc<ApiState>>, request: HttpRequest) -> R
     let dry_run = params.switch("dry_run")?;
     media::check_no_body(request.into_body()).await?;
     match state.ask(Request::Sync { peer, prefix, dry_run }, SESSION_TIME_MAX).await? {
-        Reply::Synced(report) => {
-            Ok(json(&SyncReportDocument::from(report)))
-        }
+        Reply::Synced(report) => Ok(json(&SyncReportDocument::from(report))),
         other => Err(unexpected(&other)),
     }
 }

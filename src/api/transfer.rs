@@ -118,7 +118,7 @@ impl ExportedKey {
         for exported in self.versions {
             let named = exported.format;
             ImportFormats::check(named)?;
-            versions.push(formats.read(&key, store.policy(&key), exported.version()?, named)?.0);
+            versions.push(formats.read(&key, store.policy(&key), exported.version()?, named)?);
         }
         versions.sort_by_key(|version| version.dot);
         versions.dedup_by_key(|version| version.dot);
@@ -325,7 +325,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
     let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
-    let (mut formats, mut level) = (ImportFormats::default(), ClusterLevel::FIRST);
+    let (mut formats, mut level) = (ImportFormats::default(), ClusterLevel::OLDEST);
     while let Some(line) = lines.next().await? {
         summary.lines += 1;
         let line = line.slice_ref(crate::text::without_mark(&line));
@@ -336,24 +336,14 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
         line.count_marks(&mut ends);
         let key = exported_key(&line.key).map_err(|error| bad(error.to_string()))?;
-        if !level.has(Feature::Collections) && key.row_part().is_some() {
-            level = Feature::Collections.level();
-            state.require_level(&format!("line {}: a collection", summary.lines), level).await?;
-        }
         let mut versions = Vec::new();
         for exported in line.versions {
             let (named, policy) = (exported.format, state.store.policy(&key));
             ImportFormats::check(named).map_err(bad)?;
-            let (version, needed) =
-                formats.read(&key, policy, exported.version().map_err(bad)?, named).map_err(bad)?;
-            if needed > level {
-                let what = if needed == Feature::ConvertedHistories.level() {
-                    "a history of format 1"
-                } else {
-                    "this version"
-                };
-                state.require_level(&format!("line {}: {what}", summary.lines), needed).await?;
-                level = needed;
+            let version = formats.read(&key, policy, exported.version().map_err(bad)?, named).map_err(bad)?;
+            if matches!(version.causality, Causality::Succeeds(_)) && !level.has(Feature::Successions) {
+                level = Feature::Successions.level();
+                state.require_level(&format!("line {}: this version", summary.lines), level).await?;
             }
             if !origins.admit(version.dot.origin) {
                 let detail = format!(

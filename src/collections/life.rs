@@ -3,7 +3,7 @@
 //! The rows that no other has replaced count, and those that overlap form one life. The last of their *boundaries* in the past is
 //! the *floor*: elements from before it have expired. The next one is the deadline.
 //!
-//! Below cluster level 10, an eviction writes a row whose floor lies after its end. That row has two boundaries and spans no time, so
+//! Below cluster level 10, an eviction wrote a row whose floor lies after its end. That row has two boundaries and spans no time, so
 //! it loses to any other.
 
 use std::collections::BTreeMap;
@@ -81,6 +81,7 @@ impl Lives {
     }
 
     /// The value of a row of `node` that replaces all of these.
+    #[cfg(test)]
     pub fn successor(&self, node: u64, floor: u64, until: Option<WallTime>) -> Bytes {
         self.successor_since(0, node, floor, until)
     }
@@ -100,12 +101,6 @@ impl Lives {
     pub fn renews(&self, written: u64, end: WallTime) -> bool {
         let outlasts = |life: &LifeValue| life.until.is_none_or(|until| until > end.0);
         self.current().any(|life| life.floor.max(life.began) <= written && outlasts(life))
-    }
-
-    /// The value of a row of `node` that ends the elements before `end`, and leaves the deadline to later ones.
-    pub fn eviction(&self, node: u64, end: WallTime, deadline: WallTime) -> Bytes {
-        debug_assert!(end < deadline, "only a living collection is evicted");
-        self.successor(node, deadline.0, Some(end))
     }
 
     /// Whether an eviction has set this boundary.

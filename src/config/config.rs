@@ -10,7 +10,7 @@ use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
 use crate::model::placement::ZONE;
 use crate::model::{
-    Address, ClusterLevel, ClusterRules, Feature, Labels, Mode, NextRules, NodeId, Placement, Policies,
+    Address, ClusterLevel, ClusterRules, Labels, Mode, NextRules, NodeId, Placement, Policies,
 };
 use crate::node::Settings;
 use crate::node::rules::{StartRules, rules_for_start};
@@ -43,6 +43,8 @@ pub struct Config {
     pub(crate) memory: usize,
     pub(crate) cache_limits: Vec<(Vec<u8>, u64)>,
     pub max_cluster_level: Option<ClusterLevel>,
+    /// Whether data from below cluster level 10 is converted although other members were last known to run earlier releases.
+    pub convert_old_cluster: bool,
     pub tokens_file: Option<PathBuf>,
     pub insecure_clients: bool,
     pub(crate) insecure_tokens: bool,
@@ -190,6 +192,7 @@ impl Config {
             clock_drift_max: self.max_clock_drift,
             collision: self.collision,
             level_max: self.max_cluster_level.unwrap_or(ClusterLevel::LATEST),
+            converts_old_cluster: self.convert_old_cluster,
             ready_wait_max: self.max_ready_wait,
             bootstrap_window: Duration::from_secs(self.bootstrap_max_age_hours.saturating_mul(3600)),
             policies: self.policies.clone(),
@@ -278,6 +281,7 @@ impl ConfigDraft {
             memory: 512 << 20,
             cache_limits: Vec::new(),
             max_cluster_level: None,
+            convert_old_cluster: false,
             tokens_file: None,
             insecure_clients: false,
             insecure_tokens: false,
@@ -387,11 +391,6 @@ fn check(config: &Config) -> Result<(), ConfigError> {
     }
     if !config.cluster_secret.is_empty() && config.cluster_secret_file.is_some() {
         let reason = "set either cluster_secret or cluster_secret_file, not both";
-        return Err(ConfigError::Contradiction(reason.into()));
-    }
-    let has_tags = config.placement.rules().iter().any(|rule| config.placement.has_tags(rule));
-    if has_tags && config.max_cluster_level.is_some_and(|level| !level.has(Feature::Tags)) {
-        let reason = "placement rules with tags need cluster level 5: finish the upgrade, and remove max_cluster_level";
         return Err(ConfigError::Contradiction(reason.into()));
     }
     let remote = config.seed_nodes.iter().find(|seed| !may_be_this_host(seed));

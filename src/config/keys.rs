@@ -232,6 +232,14 @@ pub const KEYS: &[ConfigKey] = &[
         show: |config| Some(config.max_cluster_level.map_or("latest".into(), |level| level.to_string())),
     },
     ConfigKey {
+        name: "convert_old_cluster",
+        about: "Convert data from below cluster level 10 although other members have not been upgraded; stop all of them first [default: false]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.convert_old_cluster = yes),
+        show: |config| Some(config.convert_old_cluster.to_string()),
+    },
+    ConfigKey {
         name: "tokens_file",
         about: "File with the bearer tokens of clients, one `name scopes hash [prefix]` per line; `reknit token` creates them",
         list: false,

@@ -515,14 +515,20 @@ fn an_error_names_an_invisible_character_that_may_cause_it() {
 }
 
 #[test]
-fn a_rule_with_tags_has_two_forms_and_needs_the_fifth_level() {
+fn a_rule_with_tags_has_two_forms() {
     let file = "placement: [{prefix: a/, partitions: 4, on: site=x, tags: true}]";
     let placement = load(file, &[], &[]).unwrap().placement;
     assert_eq!(placement, flag("placement", "a/=4@site=x+tags").unwrap().placement);
     assert_ne!(placement.digest(), flag("placement", "a/=4@site=x").unwrap().placement.digest());
-    assert!(
-        load(&format!("{file}\nmax_cluster_level: 4"), &[], &[]).unwrap_err().contains("cluster level 5")
-    );
+}
+
+#[test]
+fn a_hold_below_the_oldest_level_is_refused_with_the_way_forward() {
+    let refusal = flag("max-cluster-level", "9").unwrap_err();
+
+    assert!(refusal.contains("0.1.11") && refusal.contains("convert_old_cluster"), "{refusal}");
+    assert!(flag("max-cluster-level", "12").unwrap_err().contains("use 10 to 11"));
+    assert!(flag("max-cluster-level", "10").is_ok());
 }
 
 #[test]

@@ -198,12 +198,16 @@ pub(super) fn size_text(bytes: u64) -> String {
 
 /// `None` stands for `latest`.
 pub(super) fn cluster_level(text: &str) -> Result<Option<ClusterLevel>, String> {
-    let level = text.parse().ok().and_then(ClusterLevel::new);
-    match level.is_some() || text == "latest" {
-        true => Ok(level),
-        false => Err(format!(
-            "`{text}` is no cluster level of this release: use 1 to {}, or `latest`",
-            ClusterLevel::LATEST
+    let (oldest, latest) = (ClusterLevel::OLDEST, ClusterLevel::LATEST);
+    match text.parse() {
+        _ if text == "latest" => Ok(None),
+        Ok(number) if let Some(level) = ClusterLevel::new(number) => Ok(Some(level)),
+        Ok(number) if (1..oldest.number()).contains(&number) => Err(format!(
+            "this release works from cluster level {oldest} on. To go on, {}",
+            ClusterLevel::WAY_FORWARD
+        )),
+        _ => Err(format!(
+            "`{text}` is no cluster level of this release: use {oldest} to {latest}, or `latest`"
         )),
     }
 }

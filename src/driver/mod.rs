@@ -56,8 +56,6 @@ pub const EVENTS_KEPT_MAX: usize = 1024;
 pub struct DurableNotifier {
     turns: watch::Sender<u64>,
     kept: Arc<Mutex<Kept>>,
-    /// The number of events of the node itself.
-    node_events: Arc<std::sync::atomic::AtomicU64>,
 }
 
 /// An event with the time at which the node reported it.
@@ -105,7 +103,6 @@ impl DurableNotifier {
         });
         for event in events {
             self.kept().add(event);
-            self.node_events.fetch_add(1, std::sync::atomic::Ordering::Release);
         }
         self.turns.send_modify(|turns| *turns += 1);
     }
@@ -115,11 +112,6 @@ impl DurableNotifier {
         self.kept().add(ReportedEvent { at: now.wall, event });
         // Wakes the clients that follow the events.
         self.turns.send_modify(|turns| *turns += 1);
-    }
-
-    /// The number of events that the node has reported. It takes no lock.
-    pub(crate) fn node_events(&self) -> u64 {
-        self.node_events.load(std::sync::atomic::Ordering::Acquire)
     }
 
     /// Returns a channel that changes after each durable turn and each reported event.

@@ -21,6 +21,8 @@ pub struct Bounds {
     pub message_bytes: usize,
     /// Other members in the member table.
     pub members: usize,
+    /// Whether garbage collection keeps any evidence. Without it, a disk looks like one from below cluster level 3.
+    pub keeps_evidence: bool,
 }
 
 impl Bounds {
@@ -41,6 +43,7 @@ impl Default for Bounds {
             retired_origins: 1024,
             message_bytes: 1 << 20,
             members: 1024,
+            keeps_evidence: true,
         }
     }
 }

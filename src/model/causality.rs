@@ -27,16 +27,16 @@ pub enum Causality {
     Transaction(Box<Edit>),
     /// Policy `counter` below cluster level 3: the state of the counter.
     Counter(Box<Counter>),
-    /// Policies `lww` and `counter`, from cluster level 3 on: increments and changes of the deadline.
+    /// Policies `lww` and `counter`: increments and changes of the deadline.
     Cell(Box<Cell>),
-    /// The item of a queue, from cluster level 8 on: the last write of its transaction in each other partition, in the order of
+    /// The item of a queue: the last write of its transaction in each other partition, in the order of
     /// these. It does not change the order of versions.
     After(Vec<(PartitionId, Dot)>),
-    /// Policy `history`, from cluster level 9 on: the version is no transaction, but tells a member's side in a fork.
+    /// Policy `history`: the version is no transaction, but tells a member's side in a fork.
     Side(Box<SideNote>),
-    /// Policy `history`, from cluster level 10 on: a transaction that is a majority edit, or is based on one.
+    /// Policy `history`: a transaction that is a majority edit, or is based on one.
     Majority(Box<MajorityEdit>),
-    /// Policy `history`, from cluster level 10 on: the version is no transaction, but the word of a member that two branches
+    /// Policy `history`: the version is no transaction, but the word of a member that two branches
     /// come from one side.
     Together(Box<SideNote>),
     /// Policy `siblings`, from cluster level 11 on: like [`Causality::Replaces`], and also replaces plain versions.
@@ -174,11 +174,6 @@ impl Edit {
 
     fn size(&self) -> usize {
         16 + self.parents.len() * 32 + self.vector.as_ref().map_or(0, |vector| vector.len() * 16)
-    }
-
-    /// Whether it follows a delete that nodes may have garbage-collected. Such edits need cluster level 9.
-    pub(crate) fn begins_anew(&self) -> bool {
-        self.vector.is_some() && (self.parents.is_empty() || matches!(self.kind, EditKind::Patch { .. }))
     }
 }
 

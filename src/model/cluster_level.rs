@@ -1,8 +1,10 @@
 //! Cluster levels: which messages and kinds of data the members of a cluster may use.
 //!
+//! A release speaks the level of the last one, and its own. It converts older data when that opens, and refuses older nodes.
+//!
 //! To change a format or a message:
-//! - Never change an existing type of the wire, the frame header or the token `reknit/1`. Add a variant at
-//!   the end of its enum.
+//! - Do not change an existing type of the wire, the frame header or the token `reknit/1`. Add a variant at the end of its
+//!   enum, and leave [`Vacant`] in the place of one that goes.
 //! - Use a new message or kind of data only from a new level on, and name it as a `Feature`. Each level has its own format, which locks
 //!   out earlier releases.
 //! - Do not leave out versions for a peer of a lower level. It would count them as seen. Data flows only
@@ -14,7 +16,13 @@
 
 use std::fmt;
 
+use serde::{Deserialize, Serialize};
+
 use super::member::{Member, MemberState, Mode, ProtocolRange};
+
+/// The content of a variant that no supported level has. Variants are numbered by their position, so this keeps its place.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum Vacant {}
 
 /// The set of messages and kinds of data that all members of a cluster understand. A level includes all lower ones.
 ///
@@ -24,49 +32,30 @@ use super::member::{Member, MemberState, Mode, ProtocolRange};
 pub struct ClusterLevel(u16);
 
 impl ClusterLevel {
-    /// Level 1. Release d5583f5 knows no other.
-    pub const FIRST: ClusterLevel = ClusterLevel(1);
-    /// Level 2: histories that were converted from format 1.
-    pub const SECOND: ClusterLevel = ClusterLevel(2);
-    /// Level 3: increments and changes of deadlines on any key, evidence of deletes, and the key spaces of Redis.
-    pub const THIRD: ClusterLevel = ClusterLevel(3);
-    /// Level 4: replicas tell their state, ballots are durable, and a copy brings the ranges of retired origins.
-    pub const FOURTH: ClusterLevel = ClusterLevel(4);
-    /// Level 5: the messages and kinds of data that release 0.1.3 adds.
-    pub const FIFTH: ClusterLevel = ClusterLevel(5);
-    /// Level 6: sorted runs, large values apart, outlooks of chunks, and listings of live keys.
-    pub const SIXTH: ClusterLevel = ClusterLevel(6);
-    /// Level 7: collections, and calls that run at another node.
-    pub const SEVENTH: ClusterLevel = ClusterLevel(7);
-    /// Level 8: items that name the rest of their job in other partitions, and forwarded reads that wait for it.
-    pub const EIGHTH: ClusterLevel = ClusterLevel(8);
-    /// Level 9: markers in place of expired elements, which a member with a renewal answers with the values. Offers tell the
-    /// burden of their node, and calls name the keys that their node holds back. Histories have side notes and are collected after a
-    /// delete.
-    pub const NINTH: ClusterLevel = ClusterLevel(9);
-    /// Level 10: majority edits, joined sides and shelves in histories. The row of a collision or a fork tells that the rivals have met.
-    /// An eviction writes a marker for each element, and handshakes tell the clocks of idle nodes.
-    pub const TENTH: ClusterLevel = ClusterLevel(10);
+    /// The level of the last release, and the one at which a node with an empty disk begins.
+    pub const OLDEST: ClusterLevel = ClusterLevel(10);
     /// Level 11: siblings replace the values of a former policy by their timestamps, and votes name their values.
     pub const ELEVENTH: ClusterLevel = ClusterLevel(11);
-    /// The level at which a node with an empty disk begins: the highest one of the last release.
-    pub const OF_EMPTY_DISK: ClusterLevel = ClusterLevel::TENTH;
     /// The highest level that this release supports.
     pub const LATEST: ClusterLevel = ClusterLevel::ELEVENTH;
+
+    /// The ways forward for a cluster below the oldest level.
+    pub(crate) const WAY_FORWARD: &str = "run release 0.1.11 on all members without `max_cluster_level`, until `reknit status` \
+        shows level 10; or stop all members, and start each with this release and `convert_old_cluster: true`";
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {
         ClusterLevel::all().find(|level| level.0 == number)
     }
 
-    /// The number of the level, from 1.
+    /// The number of the level.
     pub const fn number(self) -> u16 {
         self.0
     }
 
     /// All levels that this release supports, in ascending order.
     pub(crate) fn all() -> impl Iterator<Item = ClusterLevel> {
-        (ClusterLevel::FIRST.0..=ClusterLevel::LATEST.0).map(ClusterLevel)
+        (ClusterLevel::OLDEST.0..=ClusterLevel::LATEST.0).map(ClusterLevel)
     }
 
     /// The range that a node at this level announces if it may rise to `max`. A level never falls.

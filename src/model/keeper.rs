@@ -1,4 +1,4 @@
-//! Calls between nodes, and the claims by which one replica becomes the *keeper* of queues. From cluster level 7 on.
+//! Calls between nodes, and the claims by which one replica becomes the *keeper* of queues.
 
 use std::time::Duration;
 

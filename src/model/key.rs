@@ -92,7 +92,7 @@ impl Key {
         (database, name.into())
     }
 
-    /// Whether the key has marks. Such keys exist from cluster level 3 on.
+    /// Whether the key has marks.
     pub(crate) fn is_marked(&self) -> bool {
         memchr::memchr(0, &self.0).is_some()
     }

@@ -86,6 +86,9 @@ pub struct ProtocolRange {
 }
 
 impl ProtocolRange {
+    /// The range in the member table of a partition. Its replicas work at the levels of their nodes, and refuse any other range.
+    pub(crate) const OF_REPLICA: ProtocolRange = ProtocolRange { min: 1, max: 1 };
+
     /// Whether two nodes can work at a common level.
     pub fn meets(self, other: ProtocolRange) -> bool {
         self.min <= other.max && other.min <= self.max

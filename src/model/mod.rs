@@ -55,7 +55,7 @@ pub use causality::{
     Causality, Edit, EditKind, MajorityEdit, Parent, SideNote, Succession, TransactionId, VersionVector,
 };
 pub use cell::Cell;
-pub use cluster_level::ClusterLevel;
+pub use cluster_level::{ClusterLevel, Vacant};
 pub use cluster_rules::{ClusterRules, NextRules, RuleWait};
 pub use counter::{Counter, Deadline, Part, PartId, RetiredSum};
 pub use dot::{Dot, Origin};

@@ -32,7 +32,7 @@ pub enum Notice {
         /// Channels or patterns with their numbers of subscribers; `None` if they do not fit into a notice.
         counts: Option<Vec<(Bytes, u64)>>,
     },
-    /// The last notice of the process with this boot count, which the node fills in. From cluster level 5 on.
+    /// The last notice of the process with this boot count, which the node fills in.
     Farewell(u64),
 }
 

@@ -134,7 +134,7 @@ pub enum Request {
         #[serde(deserialize_with = "sent_duration::plain")]
         timeout: Duration,
     },
-    /// Adds an integer to a key. Below cluster level 3, only for keys of the policy `counter`.
+    /// Adds an integer to a key.
     Add {
         /// The key of the counter.
         key: Key,
@@ -209,19 +209,19 @@ pub enum Request {
         /// The partitions; empty for all.
         partitions: Vec<PartitionId>,
     },
-    /// Carries out all steps on one node, or none. Forwarded from cluster level 2 on.
+    /// Carries out all steps on one node, or none.
     Atomic {
         /// The steps.
         steps: Vec<AtomicStep>,
     },
-    /// Returns a cursor that a node keeps. Forwarded from cluster level 2 on.
+    /// Returns a cursor that a node keeps.
     Cursor {
         /// The node.
         keeper: NodeId,
         /// The cursor.
         id: CursorId,
     },
-    /// Adds a decimal number to a key of the policy `lww`. From cluster level 3 on.
+    /// Adds a decimal number to a key of the policy `lww`.
     AddDecimal {
         /// The key.
         key: Key,
@@ -232,7 +232,7 @@ pub enum Request {
         /// The key changes only if this condition holds.
         condition: Condition,
     },
-    /// Changes the deadline of a key that has a value, and returns that value. Forwarded from cluster level 3 on.
+    /// Changes the deadline of a key that has a value, and returns that value.
     Expire {
         /// The key.
         key: Key,
@@ -242,12 +242,12 @@ pub enum Request {
         condition: Condition,
     },
     /// Counts the reachable replicas that have some writes, and all earlier ones of their origins. The reply is the lowest
-    /// count of any partition. Forwarded from cluster level 3 on.
+    /// count of any partition.
     CountCopies {
         /// The writes, in the order of their partitions.
         writes: Vec<(PartitionId, Dot)>,
     },
-    /// Like [`Request::List`], but may leave out keys without a value. Nodes send it from cluster level 6 on.
+    /// Like [`Request::List`], but may leave out keys without a value.
     ListLive {
         /// As for [`Request::List`].
         partitions: Vec<PartitionId>,
@@ -258,7 +258,7 @@ pub enum Request {
         /// If not, large values may be empty.
         has_values: bool,
     },
-    /// Counts the keys with a value in a range. It is refused below cluster level 6, and if it would have to read many rows.
+    /// Counts the keys with a value in a range. It is refused if it would have to read many rows.
     CountLive {
         /// As for [`Request::Count`].
         partitions: Vec<PartitionId>,
@@ -267,8 +267,7 @@ pub enum Request {
         /// The hybrid time against which deadlines are checked.
         millis: u64,
     },
-    /// Like [`Request::Get`], for a replica that has these writes, and all earlier ones of their origins. Nodes send it from cluster
-    /// level 8 on.
+    /// Like [`Request::Get`], for a replica that has these writes, and all earlier ones of their origins.
     GetAfter {
         /// The key to read.
         key: Key,

@@ -1,11 +1,10 @@
-//! Describes each request once. Routing, the gate and the checks of levels all read this description.
+//! Describes each request once. Routing and the gate both read this description.
 
 use std::time::Duration;
 
-use super::feature::Feature;
 use super::key::Key;
 use super::request::{Ack, Condition, Request};
-use super::steps::{AtomicStep, StepAction};
+use super::steps::AtomicStep;
 use super::version::Entry;
 
 /// The properties of a request that decide where and when it runs.
@@ -16,8 +15,6 @@ pub(crate) struct RequestForm<'a> {
     pub ack: Ack,
     /// The time that the request allows for them.
     pub timeout: Duration,
-    /// The feature without which other nodes cannot decode it.
-    pub needs: Option<Feature>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -48,15 +45,11 @@ pub(crate) enum KeyAccess<'a> {
 
 impl<'a> RequestForm<'a> {
     fn of(target: RequestTarget<'a>) -> RequestForm<'a> {
-        RequestForm { target, ack: Ack::Local, timeout: Duration::ZERO, needs: None }
+        RequestForm { target, ack: Ack::Local, timeout: Duration::ZERO }
     }
 
     fn waiting(self, ack: Ack, timeout: Duration) -> RequestForm<'a> {
         RequestForm { ack, timeout, ..self }
-    }
-
-    fn needing(self, feature: Feature) -> RequestForm<'a> {
-        RequestForm { needs: Some(feature), ..self }
     }
 }
 
@@ -77,25 +70,20 @@ impl Request {
                 on(key, unless_conditional(condition, Deletes)).waiting(*ack, *timeout)
             }
             Request::Patch { key, ack, timeout, .. } => on(key, Builds).waiting(*ack, *timeout),
-            Request::Add { key, .. } => on(key, Builds),
-            Request::AddDecimal { key, .. } | Request::Expire { key, .. } => {
-                on(key, Builds).needing(Feature::Cells)
+            Request::Add { key, .. } | Request::AddDecimal { key, .. } | Request::Expire { key, .. } => {
+                on(key, Builds)
             }
             Request::Get { key } => on(key, Reads),
             Request::Read { key, asked, timeout } => on(key, Reads).waiting(*asked, *timeout),
-            Request::GetAfter { key, .. } => on(key, Inspects).needing(Feature::JobsAcrossPartitions),
-            Request::Explain { key } => on(key, Inspects),
-            Request::Atomic { steps } => {
-                let is_of_cell = |step: &AtomicStep| {
-                    matches!(step.action, StepAction::AddDecimal(_) | StepAction::Expire(_))
-                };
-                let needs = steps.iter().any(is_of_cell).then_some(Feature::Cells);
-                RequestForm { needs, ..RequestForm::of(RequestTarget::Steps(steps)) }
-            }
+            Request::GetAfter { key, .. } | Request::Explain { key } => on(key, Inspects),
+            Request::Atomic { steps } => RequestForm::of(RequestTarget::Steps(steps)),
             Request::Import { entries } => RequestForm::of(RequestTarget::Entries(entries)),
-            Request::List { .. } | Request::Changes { .. } | Request::Count { .. } => partitions,
-            Request::ListLive { .. } | Request::CountLive { .. } => partitions.needing(Feature::LiveListings),
-            Request::CountCopies { .. } => partitions.needing(Feature::TrackedWrites),
+            Request::List { .. }
+            | Request::Changes { .. }
+            | Request::Count { .. }
+            | Request::ListLive { .. }
+            | Request::CountLive { .. }
+            | Request::CountCopies { .. } => partitions,
             Request::Cursor { .. } => RequestForm::of(RequestTarget::Cursor),
             Request::KeepCursor { .. }
             | Request::Members

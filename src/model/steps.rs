@@ -65,9 +65,9 @@ pub enum StepAction {
     Delete,
     /// Adds an integer, and returns the new value.
     Add(i64),
-    /// Adds a decimal number, and returns the new value. From cluster level 3 on.
+    /// Adds a decimal number, and returns the new value.
     AddDecimal(Amount),
-    /// Changes the deadline of a key that has a value. Forwarded from cluster level 3 on.
+    /// Changes the deadline of a key that has a value.
     Expire(Lifetime),
 }
 

@@ -5,9 +5,8 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, DotSet, Entry, Feature, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId,
-    Now, PartitionId, PeerStatus, Policy, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing,
-    Version,
+    Ack, Condition, DotSet, Entry, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId, Now,
+    PartitionId, PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
@@ -61,7 +60,7 @@ impl<S: Storage> Node<S> {
             Request::Procedure(procedure) => self.plan(self.write_clock(self.cx.now), &procedure)?.0,
             request => Some(request),
         };
-        match request.as_ref().and_then(|request| self.refuses_keys(request)) {
+        match request.as_ref().and_then(|request| self.refuses_for_rules(request)) {
             Some(refusal) => self.cx.out.reply(id, Reply::Refused(refusal)),
             None => match request {
                 Some(request) if self.must_listen_for(&request) => self.hold_while_listening(id, request),
@@ -145,7 +144,7 @@ impl<S: Storage> Node<S> {
             Request::Keeper(request) => self.on_keeper_request(id, request),
             Request::RecentWrites { since } => self.on_recent_writes(id, since),
             Request::CountCopies { writes } => {
-                let copies = self.count_copies(writes.iter().map(|(_, write)| *write), true);
+                let copies = self.count_copies(writes.iter().map(|(_, write)| *write));
                 self.cx.out.reply(id, Reply::Count(copies));
             }
             Request::CountLive { .. } | Request::GetAfter { .. } | Request::AwaitChanges { .. } => {
@@ -368,20 +367,18 @@ impl<S: Storage> Node<S> {
                 let refusal = Refusal::AckTimeout { id: entry.version.id(), acked: 1, asked: needed.nodes };
                 self.cx.out.reply(id, Reply::Refused(refusal));
             }
-            WriteBasis::Majority if self.cluster_level().has(Feature::MajorityEdits) => {
+            WriteBasis::Majority => {
                 // A copy of a patch shows nothing without the edits below it.
                 let below = history::basis(current.versions(), &entry.version);
                 self.confirm(id, &entry, needed, timeout, below);
             }
-            WriteBasis::Majority | WriteBasis::OwnRow => {
-                self.confirm(id, &entry, needed, timeout, DotSet::default())
-            }
+            WriteBasis::OwnRow => self.confirm(id, &entry, needed, timeout, DotSet::default()),
         }
         self.replication.push(entry);
         Ok(())
     }
 
-    /// Returns the change, unless the key's value, its policy or the cluster level forbids it.
+    /// Returns the change, unless the key's value or its policy forbids it.
     pub(super) fn admit_write(
         &self,
         key: &Key,
@@ -391,16 +388,12 @@ impl<S: Storage> Node<S> {
     ) -> Result<Change, Refusal> {
         let (policy, state) =
             (self.cx.replica.policy(key), self.cx.replica.state_for_write(self.cx.now, current.versions()));
-        if self.copies_into_cell(policy, &change)
+        if admission::copies_into_cell(policy, &change)
             && self.deletes.resync().holds_back(policy, key, state.versions, state.known.collected)
         {
             return Err(Refusal::Mode(Mode::Syncing));
         }
-        admission::refuse_at(self.cluster_level(), policy, state, condition, &change).map_or(Ok(change), Err)
-    }
-
-    fn copies_into_cell(&self, policy: Policy, change: &Change) -> bool {
-        change.needs_old_value() && admission::takes_cells(self.cluster_level(), policy)
+        admission::refuse(policy, state, condition, &change).map_or(Ok(change), Err)
     }
 
     /// Stores a change that has been admitted.
@@ -416,18 +409,15 @@ impl<S: Storage> Node<S> {
             self.clear_collection(&key)?;
         }
         let (saw, policy) = (Saw::of(condition, &change), self.cx.replica.policy(&key));
-        if self.copies_into_cell(policy, &change) {
+        if admission::copies_into_cell(policy, &change) {
             self.deletes.on_copied(policy, &key, current.versions());
         }
         let author_joined = self.author_joined();
         let (level, cx) = (self.cluster_level(), &mut self.cx);
         let change = match change {
-            Change::Expire(lifetime) => admission::rewrite(
-                level,
-                policy,
-                cx.replica.state_for_write(cx.now, current.versions()),
-                lifetime,
-            ),
+            Change::Expire(lifetime) => {
+                admission::rewrite(policy, cx.replica.state_for_write(cx.now, current.versions()), lifetime)
+            }
             _ => None,
         }
         .unwrap_or(change);

@@ -2,10 +2,9 @@
 //! the results of [votes](crate::protocol::conflict::vote).
 
 use super::{Level, Node, Settings, is_due};
-use crate::model::{Feature, Mode, NodeId, Timing};
+use crate::model::{Mode, NodeId, Timing};
 use crate::protocol::Message;
 use crate::protocol::conflict::decisions::header;
-use crate::protocol::conflict::history::sides;
 use crate::protocol::conflict::vote::{CollisionRule, Votes};
 use crate::protocol::context::Context;
 use crate::protocol::wire::message::VoteCount;
@@ -82,15 +81,11 @@ impl<S: Storage> Node<S> {
     }
 
     fn write_notes(&mut self) -> Result<(), StorageError> {
-        let level = self.cluster_level();
         let counts_sides = self.settings.collision == CollisionRule::Majority;
         let cx = &mut self.cx;
         for (key, note) in
             std::mem::take(&mut cx.replica.news.owed_notes).into_iter().filter(|_| counts_sides)
         {
-            if !level.has(sides::feature_of(&note)) {
-                continue;
-            }
             let joined = cx.membership.me().joined;
             if let Some(entry) = cx.replica.write_note(&mut cx.store, &mut cx.rng, key, note, joined)? {
                 cx.out.count("side_notes", 1);
@@ -129,10 +124,8 @@ impl<S: Storage> Node<S> {
             let text = format!("{key}: {} confirms {confirmed} with {} votes", winner.dot, winner.votes);
             cx.out.event(Level::Info, "vote-result", text);
             cx.replica.decisions.note_count(&count);
-            if votes.level.has(Feature::DurableBallots) {
-                for peer in cx.membership.data_peers() {
-                    cx.out.send(&peer, Message::VoteCount(Box::new(count.clone())));
-                }
+            for peer in cx.membership.data_peers() {
+                cx.out.send(&peer, Message::VoteCount(Box::new(count.clone())));
             }
         }
         Ok(())

@@ -3,7 +3,7 @@
 use std::time::Duration;
 
 use super::{Node, is_due};
-use crate::model::{Feature, Key, Mode, NodeId, Now, Policy, Timing, Version};
+use crate::model::{Key, Mode, NodeId, Now, Policy, Timing, Version};
 use crate::protocol::Message;
 use crate::protocol::context::Context;
 use crate::protocol::gc::collector::{self, Collector};
@@ -21,8 +21,6 @@ pub(super) struct DeletePart {
     resync: Resync,
     collector: Collector,
     retirement: Retirement,
-    /// For the replica of a partition, [`Node::awaits_evidence`] of the node that holds it.
-    host_awaits_evidence: bool,
 }
 
 impl DeletePart {
@@ -35,12 +33,7 @@ impl DeletePart {
         let (mut resync, grace) = (Resync::new(timing.clone()), timing.tombstone_grace);
         resync.resume(cx, handshakes)?;
         let retirement = Retirement::new(collector::interval(grace), cx.now);
-        Ok(DeletePart {
-            resync,
-            collector: Collector::new(grace, cx.now),
-            retirement,
-            host_awaits_evidence: false,
-        })
+        Ok(DeletePart { resync, collector: Collector::new(grace, cx.now), retirement })
     }
 
     pub fn resync(&self) -> &Resync {
@@ -76,8 +69,7 @@ impl<S: Storage> Node<S> {
     /// Whether the edits below a delete cannot wait for the other members. A node that has lacked room would fill up again
     /// with those that it has missed.
     fn frees_histories(&self) -> bool {
-        let needs_room = self.space.room() >= DiskRoom::Short || self.cx.replica.has_lacked_room();
-        needs_room && self.cluster_level().has(Feature::FreedHistories)
+        self.space.room() >= DiskRoom::Short || self.cx.replica.has_lacked_room()
     }
 
     /// Frees the histories that this input has deleted, in the same turn. The collector finds those that were deleted earlier.
@@ -86,8 +78,7 @@ impl<S: Storage> Node<S> {
         if keys.is_empty() || !self.frees_histories() {
             return Ok(());
         }
-        let level = self.cluster_level();
-        keys.iter().try_for_each(|key| histories::free_deleted(&mut self.cx, level, key))
+        keys.iter().try_for_each(|key| histories::free_deleted(&mut self.cx, key))
     }
 
     pub(super) fn on_delete_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
@@ -105,7 +96,7 @@ impl<S: Storage> Node<S> {
             Message::GcWatermarksRequest(request) => {
                 resync.on_gc_watermarks_request(cx, handshakes, from, request)?;
             }
-            Message::GcWatermarks(part) => resync.on_gc_watermarks(cx, handshakes, from, part)?,
+            Message::GcWatermarks(part) => resync.on_gc_watermarks(cx, from, part)?,
             Message::EvidenceRequest(request) => resync.on_evidence_request(cx, handshakes, from, request)?,
             Message::Evidence(part) => resync.on_evidence(cx, handshakes, from, &part)?,
             Message::ResyncCheck(check) => resync.on_resync_check(cx, handshakes, from, check)?,
@@ -183,7 +174,7 @@ impl<S: Storage> Node<S> {
         }
         let removed = self.sync.take_removed_cells();
         let has_histories = self.settings.policies.rules().any(|(_, policy)| policy.is_history());
-        if has_histories && self.cluster_level().has(Feature::CollectedHistories) {
+        if has_histories {
             histories::index_removed(&mut self.cx.store, &removed)?;
         }
         self.deletes.collector.on_removed_by_peer(removed);
@@ -192,7 +183,6 @@ impl<S: Storage> Node<S> {
         let hindrances = GcHindrances {
             is_reference: self.deletes.resync.is_reference(self.cx.now.mono),
             has_bulk: self.links().has_any_bulk(),
-            awaits_evidence: self.awaits_evidence(),
             // These two also end the waits that are over, which an urgent collection leaves for later.
             awaits_session: !is_urgent && (self.awaits_branch() || self.spreads_late_delete()),
         };
@@ -220,16 +210,6 @@ impl<S: Storage> Node<S> {
             self.cx.replica.recall_cursors(&mut self.cx.rng);
         }
         self.cx.replica.late_delete_at.is_some()
-    }
-
-    /// Whether the cluster level is about to allow evidence of deletes. The seed node for which it waits may have older values of
-    /// deleted keys, and only evidence tells those from new writes.
-    pub(crate) fn awaits_evidence(&self) -> bool {
-        self.deletes.host_awaits_evidence || self.cx.membership.is_rising_to(Feature::Evidence.level())
-    }
-
-    pub(super) fn set_host_awaits_evidence(&mut self, awaits: bool) {
-        self.deletes.host_awaits_evidence = awaits;
     }
 
     /// Finds out whether a replica holds anything for garbage collection. It cannot become dormant before it knows.

@@ -135,7 +135,7 @@ fn levels_after_a_lost_disk(takes_a_write: bool) -> [u16; 2] {
         cluster.crash(name);
         cluster.replace_disk(name, Tables::default());
     }
-    cluster.tune(|settings| settings.level_max = ClusterLevel::NINTH);
+    cluster.tune(|settings| settings.level_max = ClusterLevel::OLDEST);
     "abc".chars().for_each(|name| cluster.start(name));
     cluster.run(secs(20));
     cluster.crash('b');
@@ -162,8 +162,8 @@ fn levels_after_a_lost_disk(takes_a_write: bool) -> [u16; 2] {
 
 #[test]
 fn a_node_that_has_lost_its_disk_lifts_no_level_and_comes_down_only_without_data() {
-    assert_eq!(levels_after_a_lost_disk(false), [9, 9]);
-    assert_eq!(levels_after_a_lost_disk(true), [ClusterLevel::LATEST.number(), 9]);
+    assert_eq!(levels_after_a_lost_disk(false), [10, 10]);
+    assert_eq!(levels_after_a_lost_disk(true), [ClusterLevel::LATEST.number(), 10]);
 }
 
 #[test]

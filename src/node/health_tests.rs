@@ -49,11 +49,11 @@ fn a_member_that_returns_below_the_cluster_level_is_named() {
     let mut cluster = Cluster::new("a b", 1);
     cluster.settle();
     cluster.crash('b');
-    cluster.replace_disk('b', crate::testing::transcript::disk_at(ClusterLevel::FIRST));
-    cluster.tune(|settings| settings.level_max = ClusterLevel::FIRST);
+    cluster.replace_disk('b', crate::testing::transcript::disk_at(ClusterLevel::OLDEST));
+    cluster.tune(|settings| settings.level_max = ClusterLevel::OLDEST);
 
     cluster.start('b');
     cluster.run(Duration::from_secs(60));
 
-    assert_eq!(troubles(&mut cluster, 'a'), "b OtherLevel(ProtocolRange { min: 1, max: 1 })");
+    assert_eq!(troubles(&mut cluster, 'a'), "b OtherLevel(ProtocolRange { min: 10, max: 10 })");
 }

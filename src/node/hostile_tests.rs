@@ -64,7 +64,7 @@ fn later_message() -> impl Strategy<Value = Message> {
     prop_oneof![
         4 => vec(row, 1..4).prop_map(|entries| Message::Push(Push { entries })),
         1 => (number(), number(), option::of(number())).prop_map(|(boot_count, number, confirms)| {
-            Message::Offer(Box::new(OfferNote { boot_count, number, offer: None, confirms }))
+            Message::RankedOffer(Box::new(OfferNote { boot_count, number, offer: None, confirms }), Default::default())
         }),
         1 => (number(), number(), number()).prop_map(|(run, confirmed, first)| {
             Message::NoticeBatch(NoticeBatch { run, confirmed, first, notices: Vec::new() })
@@ -290,7 +290,7 @@ proptest! {
 
     #[test]
     fn a_node_survives_arbitrary_messages(case in vec(happens(), 1..60), has_met: bool) {
-        for level in [ClusterLevel::FIRST, ClusterLevel::LATEST] {
+        for level in [ClusterLevel::OLDEST, ClusterLevel::LATEST] {
             let mut play = Play::new(level);
             if has_met {
                 play.meet_b();
@@ -306,7 +306,7 @@ proptest! {
 #[test]
 fn a_version_with_an_invalid_sequence_number_is_dropped() {
     for seq in [0, Dot::SEQ_MAX + 1, u64::MAX] {
-        let mut play = Play::new(ClusterLevel::FIRST);
+        let mut play = Play::new(ClusterLevel::OLDEST);
         let b = NodeId::new("b").expect("a letter is a node id");
         let key = Key::from_path("k").expect("a test's key");
         let none = Version { dot: Dot { origin: Origin(1), seq }, ..second_version() };
@@ -324,7 +324,7 @@ fn a_version_with_an_invalid_sequence_number_is_dropped() {
 
 #[test]
 fn a_node_under_constant_load_still_pulls_missed_writes() {
-    let mut play = Play::new(ClusterLevel::FIRST);
+    let mut play = Play::new(ClusterLevel::OLDEST);
     let b = NodeId::new("b").expect("a letter is a node id");
     let key = Key::from_path("k").expect("a test's key");
     let says = |play: &mut Play, message: Message| {

@@ -1,4 +1,4 @@
-//! Tests of cluster levels. A node that is held at the first level stands for release d5583f5.
+//! Tests of cluster levels. A node that is held at the oldest level stands for the last release.
 
 use std::time::Duration;
 
@@ -10,9 +10,9 @@ use crate::storage::{Read, Table};
 use crate::testing::Cluster;
 use crate::testing::partitions::{PartitionedCluster, rule};
 
-const FIRST: ClusterLevel = ClusterLevel::FIRST;
+const OLDEST: ClusterLevel = ClusterLevel::OLDEST;
 const HIGHEST: ClusterLevel = ClusterLevel::LATEST;
-const EARLIER: fn(&mut Settings) = |settings| settings.level_max = FIRST;
+const EARLIER: fn(&mut Settings) = |settings| settings.level_max = OLDEST;
 const LATEST: fn(&mut Settings) = |_| {};
 
 /// The nodes a, b and c of the earlier release.
@@ -46,7 +46,7 @@ fn levels(cluster: &Cluster, names: &str) -> Vec<ClusterLevel> {
     names.chars().map(|name| cluster.node(name).cluster_level()).collect()
 }
 
-/// The first byte of the identity. Release d5583f5 opens a disk only if it is 2.
+/// The first byte of the identity. A release opens a disk only if it knows this format.
 fn fence(store: &impl Read) -> u8 {
     store.get(Table::Meta, b"identity").unwrap().unwrap()[0]
 }
@@ -59,8 +59,8 @@ fn the_level_rises_with_the_last_upgrade_and_locks_the_disks_for_the_earlier_rel
     cluster.put('c', "k", "mixed");
     cluster.settle();
     assert_eq!(cluster.get_everywhere("k"), ["mixed"; 3]);
-    assert_eq!(levels(&cluster, "abc"), [FIRST; 3]);
-    assert_eq!(fence(cluster.node('a').store()), 2);
+    assert_eq!(levels(&cluster, "abc"), [OLDEST; 3]);
+    assert_eq!(fence(cluster.node('a').store()), 11);
 
     restart(&mut cluster, "c", LATEST);
     cluster.put('a', "k", "raised");
@@ -78,7 +78,7 @@ fn a_member_that_is_down_holds_the_level_whatever_release_it_ran_last() {
     cluster.crash('c');
 
     restart(&mut cluster, "ab", LATEST);
-    assert_eq!(levels(&cluster, "ab"), [FIRST; 2]);
+    assert_eq!(levels(&cluster, "ab"), [OLDEST; 2]);
 
     cluster.tune(EARLIER);
     cluster.start('c');
@@ -119,27 +119,9 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let Reply::Refused(Refusal::NotMember(reason)) = cluster.put('c', "k", "v") else {
         panic!("c takes writes")
     };
-    assert!(reason.contains("is at cluster level 11, but c works at level 1 at most"), "{reason}");
+    assert!(reason.contains("is at cluster level 11, but c works at level 10 at most"), "{reason}");
     restart(&mut cluster, "c", LATEST);
     assert_eq!([cluster.get('a', "old"), cluster.get('c', "new")], ["1", "2"]);
-}
-
-#[test]
-fn members_of_three_releases_work_at_the_level_of_the_earliest_one() {
-    let mut cluster = earlier_cluster();
-    let between: fn(&mut Settings) = |settings| settings.level_max = ClusterLevel::SECOND;
-    restart(&mut cluster, "a", LATEST);
-    restart(&mut cluster, "b", between);
-    assert_eq!(levels(&cluster, "abc"), [FIRST; 3]);
-
-    restart(&mut cluster, "c", LATEST);
-    cluster.put('b', "k", "mixed");
-    cluster.settle();
-    assert_eq!(levels(&cluster, "abc"), [ClusterLevel::SECOND; 3]);
-    assert_eq!(cluster.get_everywhere("k"), ["mixed"; 3]);
-
-    restart(&mut cluster, "b", LATEST);
-    assert_eq!(levels(&cluster, "abc"), [HIGHEST; 3]);
 }
 
 #[test]
@@ -152,7 +134,7 @@ fn a_newcomer_of_a_higher_level_does_not_lock_out_members_that_lag() {
     assert_eq!(levels(&cluster, "d"), [HIGHEST], "a node without seeds starts a new cluster");
 
     restart(&mut cluster, "d", LATEST);
-    assert_eq!(levels(&cluster, "abc"), [FIRST; 3]);
+    assert_eq!(levels(&cluster, "abc"), [OLDEST; 3]);
     assert!(matches!(cluster.put('d', "k", "v"), Reply::Refused(Refusal::NotMember(_))));
 
     restart(&mut cluster, "c", LATEST);
@@ -162,7 +144,7 @@ fn a_newcomer_of_a_higher_level_does_not_lock_out_members_that_lag() {
 
 #[test]
 fn new_nodes_that_meet_each_other_first_wait_for_their_seed_nodes() {
-    let mut cluster = cluster_of(|settings| settings.level_max = ClusterLevel::OF_EMPTY_DISK);
+    let mut cluster = earlier_cluster();
     cluster.tune(LATEST);
     cluster.partition("a b c | d e");
     ['d', 'e'].into_iter().for_each(|name| cluster.add(name));
@@ -172,7 +154,7 @@ fn new_nodes_that_meet_each_other_first_wait_for_their_seed_nodes() {
     cluster.heal();
     cluster.settle();
 
-    assert_eq!(levels(&cluster, "abcde"), [ClusterLevel::OF_EMPTY_DISK; 5]);
+    assert_eq!(levels(&cluster, "abcde"), [OLDEST; 5]);
     assert_eq!(cluster.node('a').membership().count(), 5);
 }
 
@@ -197,7 +179,7 @@ fn partitions_replicate_before_and_after_the_level_rises_but_not_across_levels()
         (cluster.get('b', "k"), cluster.node('b').cluster_level())
     };
 
-    assert_eq!(upgrade_and_write(&mut cluster, 'a', "mixed"), ("mixed".into(), FIRST));
+    assert_eq!(upgrade_and_write(&mut cluster, 'a', "mixed"), ("mixed".into(), OLDEST));
     assert_eq!(upgrade_and_write(&mut cluster, 'b', "raised"), ("raised".into(), HIGHEST));
 
     cluster.crash('b');

@@ -8,6 +8,7 @@ pub mod buggify;
 mod clients;
 mod collections;
 mod conflicts;
+pub(crate) mod conversion;
 mod deletes;
 mod follow_up;
 mod gossip;
@@ -37,7 +38,7 @@ use std::time::Duration;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
-use self::gossip::identity::{first_format, first_record, start_run};
+use self::gossip::identity::{first_record, start_run};
 use crate::collections::CollectionIndex;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Instant, MemberState, NodeId, Now};
@@ -153,7 +154,7 @@ impl<S: Storage> Node<S> {
         let mut rng = ChaCha8Rng::from_seed(rng);
         let mut out = Outbox::default();
         out.links = LinkView::new(settings.linking);
-        let format = first_format(&store, &settings)?;
+        let format = conversion::format_for_start(&store, &settings, &mut out)?;
         // A node with placement rules has checked all its replicas before it moved any rows.
         if !settings.is_partition && settings.placement == 0 {
             policy_check::check_policies(&store, &settings.policies)?;

@@ -15,7 +15,6 @@ use crate::storage::{Storage, StorageError};
 pub(crate) struct HostState {
     level: crate::model::ClusterLevel,
     author_joined: crate::model::WallTime,
-    awaits_evidence: bool,
     awaits_former_members: bool,
     /// Whether it has seed nodes, but knows no other member yet.
     seeks_cluster: bool,
@@ -126,18 +125,27 @@ impl<S: Storage> Node<S> {
         HostState {
             level: self.cluster_level(),
             author_joined: self.author_joined(),
-            awaits_evidence: self.awaits_evidence(),
             awaits_former_members: self.cx.membership.awaits_former_members(),
             seeks_cluster: !self.settings.seeds.is_empty() && self.cx.membership.count() == 1,
         }
     }
 
+    /// Makes a replica that has just started a part of its node, which compares the digests of all its partitions for it.
+    pub(crate) fn join_host(&mut self, now: Now, host: HostState) -> Result<(), StorageError> {
+        self.note_host(host);
+        self.sync.await_differences();
+        self.follow_level(now, host.level)
+    }
+
     pub(crate) fn follow_host_state(&mut self, now: Now, host: HostState) -> Result<(), StorageError> {
+        self.note_host(host);
+        if host.level == self.cluster_level() { Ok(()) } else { self.follow_level(now, host.level) }
+    }
+
+    fn note_host(&mut self, host: HostState) {
         self.set_age_of_host(host.author_joined);
-        self.set_host_awaits_evidence(host.awaits_evidence);
         self.cx.membership.set_host_awaits_former_members(host.awaits_former_members);
         self.cx.replica.set_host_seeks_cluster(host.seeks_cluster);
-        self.follow_level(now, host.level)
     }
 
     /// The other members that are not removed. For each, the number of versions that it lacks, the number that this node

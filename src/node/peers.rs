@@ -1,7 +1,7 @@
 //! Dispatches each message from a peer to the part that handles it.
 
 use super::Node;
-use crate::model::{Entry, Feature, MemberState, NodeId, QuorumState};
+use crate::model::{Entry, MemberState, NodeId};
 use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::wire::kinds::{AcceptedSenders, NodePart};
@@ -47,21 +47,12 @@ impl<S: Storage> Node<S> {
         }
         let (message, quorum, told) = match message {
             Message::Data(Data { handshake, quorum, data }) => {
-                let is_told = self.handshakes.level().has(Feature::Testimony);
-                let number = self.handshakes.number(from).filter(|_| is_told);
+                let number = self.handshakes.number(from);
                 let bits = number.map_or(0, |number| (number ^ handshake) & Testimony::MASK);
                 if !self.handshakes.accepts(cx, from, handshake ^ bits) {
                     return None;
                 }
-                let is_counted = || {
-                    cx.membership.member(from).is_some_and(|it| matches!(it.quorum, QuorumState::Counted(_)))
-                };
-                let told = if is_told {
-                    Testimony::from_bits(bits)
-                } else {
-                    Testimony::of_earlier_level(is_counted(), quorum == cx.out.quorum)
-                };
-                (*data, quorum, told)
+                (*data, quorum, Testimony::from_bits(bits))
             }
             message if message.needs_handshake() => {
                 cx.out.count("messages_without_handshake", 1);

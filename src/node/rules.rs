@@ -157,7 +157,7 @@ impl<S: Storage> Node<S> {
 
     /// Refuses a value for a key whose policy is about to change. The former policy would lose concurrent writes that the client
     /// expects to be kept. Deletes pass, because they remove the keys that stand in the way of the change.
-    pub(super) fn refuses_for_rules(&self, request: &Request) -> Option<Refusal> {
+    pub(crate) fn refuses_for_rules(&self, request: &Request) -> Option<Refusal> {
         let next = self.settings.next_rules.as_deref()?;
         let waits = |key: &Key| next.changes_policy(&self.settings.policies, key) && !is_bookkeeping(key);
         let is_refused = match request.form().target {

@@ -35,6 +35,8 @@ pub struct Settings {
     pub is_partition: bool,
     /// The highest cluster level to which the node rises.
     pub level_max: ClusterLevel,
+    /// Whether the node converts old data although other members were last known to run earlier releases.
+    pub converts_old_cluster: bool,
     /// Whether messages go through the link layer.
     pub linking: Linking,
     /// The timers.
@@ -69,7 +71,7 @@ impl Settings {
     /// The range of cluster levels in the member record of a node that has stored `level`. The replica of a partition
     /// never raises a level by itself.
     pub(super) fn levels(&self, level: ClusterLevel) -> ProtocolRange {
-        level.up_to(if self.is_partition { level } else { self.level_max })
+        if self.is_partition { ProtocolRange::OF_REPLICA } else { level.up_to(self.level_max) }
     }
 
     /// Whether an empty node must look for its cluster before it calls a key absent. Otherwise it is a new single node.
@@ -92,6 +94,7 @@ impl Settings {
             zone: None,
             is_partition: false,
             level_max: ClusterLevel::LATEST,
+            converts_old_cluster: false,
             linking: Linking::Bare,
             timing: Timing::default(),
             clock_drift_max: Duration::from_secs(60),

@@ -179,7 +179,7 @@ impl<S: Storage> Node<S> {
                 }
             };
             value = Some(sum.to_string().into());
-            // The policy and the cluster level must allow increments.
+            // The policy must allow increments.
             let change = change_of(step.action.clone()).expect("an increment is a change");
             self.admit_write(&step.key, &Record::Absent, &Condition::None, change)?;
         }

@@ -37,9 +37,10 @@ use std::sync::Arc;
 pub(crate) use self::replies::common_prefix;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{
-    Candidate, ClusterLevel, Feature, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement,
-    QuorumState, ReplicaState, Reply,
+    Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
+    ReplicaState, Reply,
 };
+use crate::node::conversion::check_conversion;
 use crate::node::policy_check::check_policies;
 use crate::node::queues::jobs::JobCopies;
 use crate::node::{Event, Flushed, Input, Level, Node, Output, Pulse, Settings, StateMachine};
@@ -143,6 +144,8 @@ struct HeldPartition<S> {
     announced: ReplicaState,
     /// Whether clients may read it from snapshots.
     is_readable: bool,
+    /// Whether its copies counted for majorities after its last turn.
+    is_counted: bool,
     /// Whether this node should drop its replica.
     is_losing: bool,
     /// Members of the partition that do not answer. They may have dropped their replica.
@@ -163,6 +166,7 @@ impl<S: Storage> PartitionedNode<S> {
         rng: [u8; 32],
         now: Now,
     ) -> Result<PartitionedNode<S>, StorageError> {
+        check_conversion(&store, &settings)?;
         check_policies(&store, &settings.policies)?;
         let moved = apply_rules(&mut store, &own.placement)?;
         // The list of an earlier process may be wrong. Opening the main replica makes its removal durable.
@@ -386,6 +390,10 @@ impl<S: Storage> PartitionedNode<S> {
         let down: Vec<NodeId> = down.map(|member| member.id.clone()).collect();
         self.has_changed |= down != held.down;
         held.down = down;
+        // A late table can put a replica out of the quorum that it has founded. While it copies, its announced state does not show that.
+        let is_counted = matches!(held.node.membership().me().quorum, QuorumState::Counted(_));
+        let was_counted = std::mem::replace(&mut held.is_counted, is_counted);
+        self.has_changed |= was_counted && !is_counted && held.announced == ReplicaState::Filling;
         Ok(held.node.replica_state() != held.announced)
     }
 
@@ -531,9 +539,7 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
             }
         }
         self.tell_watchers(now)?;
-        let outputs = std::mem::take(&mut self.outputs);
-        let outputs =
-            if self.cluster_level().has(Feature::SharedUpkeep) { bundles::bundled(outputs) } else { outputs };
+        let outputs = bundles::bundled(std::mem::take(&mut self.outputs));
         Ok(Flushed { persist_takes, outputs })
     }
 

@@ -243,7 +243,7 @@ impl<S: Storage> PartitionedNode<S> {
             store.apply(batch)?;
         }
         let mut node = Node::open(store, settings, rng, now)?;
-        node.follow_host_state(now, self.main.as_host())?;
+        node.join_host(now, self.main.as_host())?;
         self.main.store_mut().give(node.store_mut().take());
         // This may change when the node knows the other members.
         node.set_may_found(false);
@@ -254,6 +254,7 @@ impl<S: Storage> PartitionedNode<S> {
             wakeup: None,
             announced: ReplicaState::Absent,
             is_readable: false,
+            is_counted: false,
             is_losing: false,
             down: Vec::new(),
             told: None,

@@ -12,7 +12,7 @@ use super::spreading::{Continuation, Forwarded, OwedWrites, WriteWait};
 use crate::model::procedure::RecordPart;
 use crate::model::steps::{AtomicStep, StepOutcome};
 use crate::model::{
-    Dot, Feature, Key, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, Version, VersionVector,
+    Dot, Key, MemberState, NodeId, Now, PartitionId, Refusal, Reply, Request, Version, VersionVector,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::protocol::Message;
@@ -180,7 +180,7 @@ impl<S: Storage> PartitionedNode<S> {
                     && writes.iter().any(|write| self.main.awaits(now.mono, own, *partition, *write))
             }
             (Some(node), Some(own)) => is_alive(node) && !own.is_known_at(node, writes),
-            (Some(node), None) => is_alive(node) && self.cluster_level().has(Feature::JobsAcrossPartitions),
+            (Some(node), None) => is_alive(node),
         }
     }
 

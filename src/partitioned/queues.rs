@@ -10,8 +10,8 @@ use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
 use crate::model::procedure::RecordPart;
 use crate::model::{
-    Causality, Dot, Feature, Key, Member, MemberState, NamedRefusal, NodeId, Now, PartitionId, Refusal,
-    ReplicaState, Reply, Request, Version,
+    Causality, Dot, Key, Member, MemberState, NamedRefusal, NodeId, Now, PartitionId, Refusal, ReplicaState,
+    Reply, Request, Version,
 };
 use crate::node::Node;
 use crate::node::procedure::{NeededWrites, ProcedureRows};
@@ -194,10 +194,9 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The lowest number of reachable replicas that have these writes, among partitions that this node serves.
     pub(super) fn count_copies(&mut self, writes: &[(PartitionId, Dot)]) -> Result<Reply, StorageError> {
-        let (asks_all, mut counts) = (self.cluster_level().has(Feature::JobsAcrossPartitions), Vec::new());
+        let mut counts = Vec::new();
         for writes in writes.chunk_by(|one, other| one.0 == other.0) {
-            let count =
-                |node: &mut Node<_>| node.count_copies(writes.iter().map(|(_, write)| *write), asks_all);
+            let count = |node: &mut Node<_>| node.count_copies(writes.iter().map(|(_, write)| *write));
             counts.push(
                 self.run(writes[0].0, |node| Ok(count(node)))?.unwrap_or_else(|| count(&mut self.main)),
             );
@@ -237,9 +236,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// A request as it is forwarded. A read names the writes that the workers of this node need.
     pub(super) fn with_needed_writes(&self, now: Now, partition: PartitionId, request: &Request) -> Request {
         match (request, self.main.queues.needed_in(now.mono, partition)) {
-            (Request::Get { key }, writes)
-                if !writes.is_empty() && self.cluster_level().has(Feature::JobsAcrossPartitions) =>
-            {
+            (Request::Get { key }, writes) if !writes.is_empty() => {
                 Request::GetAfter { key: key.clone(), writes }
             }
             _ => request.clone(),

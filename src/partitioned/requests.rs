@@ -13,8 +13,8 @@ use super::spreading::{
 };
 use super::upkeep_timers::Upkeep;
 use crate::model::{
-    Ack, Entry, Feature, Instant, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply, Request,
-    RequestId, RequestTarget, Timing,
+    Ack, Entry, Instant, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply, Request, RequestId,
+    RequestTarget, Timing,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::node::{Input, Output};
@@ -38,7 +38,7 @@ impl<S: Storage> PartitionedNode<S> {
                 None => self.answer(now, recipient, Reply::Done),
             };
         }
-        if let Some(refusal) = self.main.refuses_keys(&request) {
+        if let Some(refusal) = self.main.refuses_for_rules(&request) {
             return self.answer(now, recipient, Reply::Refused(refusal));
         }
         let mode = self.main.write_mode();
@@ -60,17 +60,6 @@ impl<S: Storage> PartitionedNode<S> {
                 let reply = self.read_here(&recipient, &request)?;
                 self.answer(now, recipient, reply)
             }
-            Request::ListLive { partitions, query, .. }
-                if !self.main.cluster_level().has(Feature::LiveListings) =>
-            {
-                self.combine(now, recipient, Request::List { partitions, query, is_partial: false })
-            }
-            Request::CountLive { .. } if !self.main.cluster_level().has(Feature::LiveListings) => self
-                .answer(
-                    now,
-                    recipient,
-                    Reply::Refused(Refusal::Policy("this count needs cluster level 6".into())),
-                ),
             request if request.reads_partitions() => self.combine(now, recipient, request),
             Request::Import { .. } | Request::Sync { .. } => self.combine(now, recipient, request),
             Request::Atomic { .. } | Request::Cursor { .. } => {
@@ -79,15 +68,11 @@ impl<S: Storage> PartitionedNode<S> {
                 self.deliver(now, partition, request, recipient)
             }
             Request::KeepCursor { cursor, replaces } => {
-                let keeper =
-                    self.cluster_level().has(Feature::ForwardedSteps).then(|| self.settings.id.clone());
-                if keeper.is_some() {
-                    self.cursors.keep(cursor, replaces);
-                    if mode == Mode::Draining {
-                        self.cursors.save(self.main.store_mut())?;
-                    }
+                self.cursors.keep(cursor, replaces);
+                if mode == Mode::Draining {
+                    self.cursors.save(self.main.store_mut())?;
                 }
-                self.answer(now, recipient, Reply::CursorKept(keeper))
+                self.answer(now, recipient, Reply::CursorKept(Some(self.settings.id.clone())))
             }
             Request::Partitions { without } => {
                 let views = self.views(without.as_ref())?;
@@ -341,11 +326,7 @@ impl<S: Storage> PartitionedNode<S> {
             self.main.count("messages_malformed");
             return Ok(());
         }
-        // Below this level, a node may send a write again under the same number after a refusal.
-        let is_numbered = self.cluster_level().has(Feature::TrackedWrites)
-            || request.keys().next().is_some()
-                && request.keys().all(|key| self.serves(self.own.placement.partition_of(key.as_bytes())));
-        if request.is_write() && is_numbered && !self.forwarded_writes.insert(from, number) {
+        if request.is_write() && !self.forwarded_writes.insert(from, number) {
             return Ok(());
         }
         let recipient = Recipient::Peer { peer: from.clone(), number };

@@ -9,8 +9,8 @@ use crate::model::procedure::RecordPart;
 use crate::model::steps::AtomicStep;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{
-    Ack, Feature, Key, MemberState, Mode, NamedRefusal, NodeId, Now, PartitionId, Refusal, ReplicaState,
-    Reply, Request,
+    Ack, Key, MemberState, Mode, NamedRefusal, NodeId, Now, PartitionId, Refusal, ReplicaState, Reply,
+    Request,
 };
 use crate::node::procedure::{NeededWrites, ProcedureRows};
 use crate::node::queues::jobs;
@@ -40,14 +40,6 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The other nodes that can carry out a request of a partition, the best first. Fails if waiting would not help.
     pub(super) fn servers(&self, partition: PartitionId, request: &Request) -> Result<Vec<NodeId>, Refusal> {
-        if let Some(feature) = request.form().needs.filter(|it| !self.cluster_level().has(*it)) {
-            let level = feature.level();
-            let text = format!(
-                "this request is forwarded from cluster level {level} on; send it to a node that holds the key"
-            );
-            return Err(Refusal::Policy(text.into()));
-        }
-        let is_understood = self.cluster_level().has(Feature::ForwardedSteps);
         match request {
             Request::Atomic { .. } => {
                 let partitions = self.placed_partitions(request);
@@ -60,19 +52,11 @@ impl<S: Storage> PartitionedNode<S> {
                     None if partitions.iter().zip(&serving).all(is_served) => {
                         Err(NamedRefusal::KeysApart.into())
                     }
-                    Some(node) if !is_understood => {
-                        let text = format!(
-                            "atomic steps are forwarded from cluster level 2 on; send them to {node}"
-                        );
-                        Err(Refusal::Policy(text.into()))
-                    }
                     _ => Ok(common),
                 }
             }
             Request::Cursor { keeper, .. } => match self.main.membership().member(keeper) {
-                Some(member) if is_understood && member.state <= MemberState::Suspect => {
-                    Ok(vec![keeper.clone()])
-                }
+                Some(member) if member.state <= MemberState::Suspect => Ok(vec![keeper.clone()]),
                 _ => Err(Refusal::Silent(keeper.clone())),
             },
             _ => Ok(self.serving_members(partition)),
@@ -176,9 +160,7 @@ impl<S: Storage> StepReplicas for PartitionedNode<S> {
     type Disk = PartitionStore<S>;
 
     fn named_partition(&self, key: &Key) -> Option<PartitionId> {
-        self.cluster_level()
-            .has(Feature::JobsAcrossPartitions)
-            .then(|| self.own.placement.partition_of(key.as_bytes()))
+        Some(self.own.placement.partition_of(key.as_bytes()))
     }
 
     fn with_replica<T>(

@@ -8,7 +8,7 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 
 use super::PartitionedNode;
-use crate::model::{Feature, NodeId, Now, PartitionId};
+use crate::model::{NodeId, Now, PartitionId};
 use crate::node::{Input, SCRUB_BYTES_MAX};
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
@@ -52,9 +52,6 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     fn send_digests(&mut self) -> Result<(), StorageError> {
-        if !self.cluster_level().has(Feature::SharedUpkeep) {
-            return Ok(());
-        }
         for peer in self.main.membership().data_peers() {
             let digests = self.digests_with(&peer)?;
             if !digests.is_empty() {

@@ -6,7 +6,7 @@
 use super::PartitionedNode;
 use super::spreading::Recipient;
 use super::watcher_table::ChangeWatchers;
-use crate::model::{Feature, NodeId, Now, PartitionId, Reply, Request};
+use crate::model::{NodeId, Now, PartitionId, Reply, Request};
 use crate::protocol::Message;
 use crate::storage::{Storage, StorageError};
 
@@ -17,9 +17,6 @@ impl<S: Storage> PartitionedNode<S> {
     /// Makes a node the watcher of the partitions whose changes it reads with this request.
     pub(super) fn add_watcher(&mut self, node: &NodeId, request: &Request) {
         let Request::Changes { after, .. } = request else { return };
-        if !self.cluster_level().has(Feature::SharedUpkeep) {
-            return;
-        }
         for (partition, _) in after {
             let mark = match self.held.get_mut(partition) {
                 Some(held) => held.node.change_mark(),

@@ -11,7 +11,7 @@ use std::time::Duration;
 use rand::Rng;
 
 use crate::model::notice::{NOTICE_BYTES_MAX, Notice};
-use crate::model::{Feature, Instant, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Instant, NodeId, Refusal, Reply, RequestId};
 use crate::protocol::context::Context;
 use crate::protocol::outbox::Outbox;
 use crate::protocol::questions::Asking;
@@ -56,10 +56,10 @@ struct NoticeReceiver {
 }
 
 impl Broadcasts {
-    /// Queues notices for all other members. Returns the number of those that are reachable. Below level 3, there are none.
+    /// Queues notices for all other members. Returns the number of those that are reachable.
     pub fn add<S>(&mut self, cx: &mut Context<S>, notices: Vec<Notice>) -> usize {
         let members = cx.membership.counted();
-        if members.is_empty() || !cx.membership.me().has(Feature::Notices) {
+        if members.is_empty() {
             return 0;
         }
         self.run.get_or_insert_with(|| cx.rng.next_u64());
@@ -69,9 +69,6 @@ impl Broadcasts {
         }
         for notice in notices {
             let notice = match notice {
-                Notice::Farewell(_) if !cx.membership.me().has(Feature::Offers) => {
-                    continue;
-                }
                 Notice::Farewell(_) => Notice::Farewell(cx.membership.me().boot_count),
                 notice if notice.size() <= NOTICE_BYTES_MAX => notice,
                 Notice::Published { channel, .. } => Notice::Lost(Some(channel)),

@@ -89,12 +89,6 @@ impl Testimony {
     /// The bits of a handshake's number that carry a testimony.
     pub const MASK: u64 = u64::MAX << Self::SHIFT;
 
-    /// The adapter for peers below cluster level 4, which tell no state. Such a peer is complete if it counts for the quorum
-    /// by its own word: this node knows it as counted, and its message names the same quorum.
-    pub fn of_earlier_level(is_counted: bool, names_same_quorum: bool) -> Testimony {
-        Testimony { is_outside: !(is_counted && names_same_quorum), ..Testimony::default() }
-    }
-
     /// Whether a key is absent if this replica lacks it, and a copy may end with its data.
     pub fn vouches(self) -> bool {
         self.state == Completeness::Complete && !self.is_outside

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use crate::model::offer::{OfferTable, PeerOffer, RedisOffer};
 use crate::model::ranking::{Burden, Contender};
-use crate::model::{Feature, Instant, Intake, Member, Mode, NodeId};
+use crate::model::{Instant, Intake, Member, Mode, NodeId};
 use crate::protocol::context::Context;
 use crate::protocol::questions::Asking;
 use crate::protocol::wire::message::{Message, OfferNote};
@@ -50,9 +50,7 @@ impl OfferExchange {
         let (me, mut reachable) = (cx.membership.me().clone(), cx.membership.data_peers());
         self.unanswered.retain(|id, _| reachable.contains(id));
         self.heard.retain(|id, (note, ..)| cx.membership.boot_count(id) <= Some(note.boot_count));
-        if me.has(Feature::Offers) {
-            self.ask(cx, &reachable);
-        }
+        self.ask(cx, &reachable);
         let answers = |id: &NodeId| {
             self.unanswered.get(id).is_none_or(|(notes, at)| {
                 notes.unanswered() < LATE_NOTES || cx.now.mono.since(*at) < patience
@@ -101,10 +99,9 @@ impl OfferExchange {
         }
     }
 
-    /// A member with all that its running process has told. Nodes of earlier levels rank by the mode and the id alone.
+    /// A member with all that its running process has told.
     pub fn contender<'a>(&'a self, me: &Member, member: &'a Member) -> Contender<'a> {
         let (burden, offer) = match self.heard.get(&member.id) {
-            _ if !ranks_offers(me) => (Burden::None, None),
             _ if member.id == me.id => (self.burden, self.own.as_ref()),
             Some((note, _, burden)) if note.boot_count >= member.boot_count => (*burden, note.offer.as_ref()),
             _ => (Burden::None, None),
@@ -155,15 +152,6 @@ impl OfferExchange {
     fn send<S>(&self, cx: &mut Context<S>, to: &NodeId, confirms: Option<u64>) {
         let boot_count = cx.membership.me().boot_count;
         let note = OfferNote { boot_count, number: self.number, offer: self.own.clone(), confirms };
-        let message = match ranks_offers(cx.membership.me()) {
-            true => Message::RankedOffer(Box::new(note), self.burden),
-            false => Message::Offer(Box::new(note)),
-        };
-        cx.out.send(to, message);
+        cx.out.send(to, Message::RankedOffer(Box::new(note), self.burden));
     }
-}
-
-/// Whether all members tell their burdens, and follow them.
-pub(crate) fn ranks_offers(me: &Member) -> bool {
-    me.has(Feature::RankedOffers)
 }

@@ -141,8 +141,6 @@ pub struct Replica {
     pub(crate) late_delete_at: Option<crate::model::Instant>,
     /// Whether a merge has shown that the base of a fork is not here, or has brought one back.
     pub(crate) has_fork_base_changed: bool,
-    /// Whether the format allows records with a shelf.
-    has_shelves: bool,
     pub(crate) decisions: Decisions,
     /// Whether these include strings that begin or end, because they hide collections.
     pub(crate) reports_strings: bool,
@@ -188,11 +186,11 @@ impl Replica {
                 parts_since: Stamp::default(),
             },
             unshared: unshared::Unshared::load(store)?,
-            chunks: Chunks::load(store, key)?,
+            chunks: Chunks::load(store, key)?.saving_outlooks(),
             policies: Policies::default(),
             bounds: Bounds::default(),
             logs: ReplicaLogs {
-                log: ChangeLog::load(store)?,
+                log: ChangeLog::load(store)?.keeping_values_apart(),
                 checkpoints: Checkpoints::load(store)?,
                 positions: rows::positions(store)?,
                 unsaved_positions: BTreeSet::new(),
@@ -211,7 +209,6 @@ impl Replica {
             branch_missed_at: None,
             late_delete_at: None,
             has_fork_base_changed: false,
-            has_shelves: false,
             decisions: Decisions::default(),
             reports_strings: false,
         })
@@ -265,7 +262,7 @@ impl Replica {
         self.policies.of(key)
     }
 
-    /// Writes a client's change at the first cluster level. `rng` draws the origin before the first write.
+    /// Writes a client's change at the latest cluster level. `rng` draws the origin before the first write.
     ///
     /// # Errors
     /// The disk is broken.
@@ -276,7 +273,7 @@ impl Replica {
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
     ) -> Result<Entry, StorageError> {
-        self.write_at(ClusterLevel::FIRST, now, store, rng, write, WriteLinks::default())
+        self.write_at(ClusterLevel::LATEST, now, store, rng, write, WriteLinks::default())
     }
 
     /// Writes a client's change that has been admitted at this cluster level.
@@ -324,7 +321,7 @@ impl Replica {
         if change.needs_old_value() || policy == Policy::Counter {
             self.unshared.note(dot.origin);
         }
-        if cell::is_written(policy, level, replaced, &change) {
+        if cell::is_written(policy, replaced, &change) {
             let writer = self.own_writes.writer(stamp, dot, author_joined);
             let state = self.state_for_cell(now, &key, replaced, &change);
             let mut version = cell::write(policy, state, writer, change);
@@ -351,19 +348,17 @@ impl Replica {
             if level.has(Feature::Successions) {
                 version = siblings::with_succession(replaced, saw, version);
             }
-            if policy.is_history() && level.has(Feature::CollectedHistories) {
+            if policy.is_history() {
                 let was_collected = rows::evidence::may_name(store, KeyHash::of(&key))?;
                 history::begin_anew(replaced, state.known, was_collected, &mut version);
             }
-            if level.has(Feature::MajorityEdits) {
-                if policy.is_history()
-                    && replaced.is_empty()
-                    && let Some(deleted_at) = rows::evidence::deleted_at(store, KeyHash::of(&key))?
-                {
-                    history::name_collected_delete(deleted_at, &mut version);
-                }
-                history::mark_majority(replaced, is_majority_edit, &mut version);
+            if policy.is_history()
+                && replaced.is_empty()
+                && let Some(deleted_at) = rows::evidence::deleted_at(store, KeyHash::of(&key))?
+            {
+                history::name_collected_delete(deleted_at, &mut version);
             }
+            history::mark_majority(replaced, is_majority_edit, &mut version);
             self.add_concurrent(store, policy, &key, replaced, std::slice::from_ref(&version))?;
             return Ok(Entry { key, version });
         }
@@ -450,7 +445,7 @@ impl Replica {
             let places = before.iter().map(|old| rows::place(store, old.dot)).collect::<Result<_, _>>()?;
             replaced.push((key.clone(), before.to_vec(), places));
         }
-        let is_shelving = self.has_shelves && row.versions.len() > 1 && self.policy(key).is_history();
+        let is_shelving = row.versions.len() > 1 && self.policy(key).is_history();
         let old = if is_shelving { shelving::old_versions(&row.versions) } else { BTreeSet::new() };
         rows::put_shelving(store, &mut self.logs.log, &mut self.merge.gathered, key, row, before, &old)?;
         if key.row_part().is_some() || self.reports_strings && has_value(before) != has_value(&row.versions) {
@@ -631,15 +626,6 @@ impl Replica {
 
     pub(crate) fn chunks_mut(&mut self) -> &mut Chunks {
         &mut self.chunks
-    }
-
-    /// Writes the rows of this cluster level from now on.
-    pub(crate) fn use_format_of(&mut self, level: ClusterLevel) {
-        if level.has(Feature::SortedRuns) {
-            self.logs.log.keeps_values_apart = true;
-            self.chunks.save_outlooks();
-        }
-        self.has_shelves = level.has(Feature::Shelves);
     }
 
     /// The dots that this node has seen.

@@ -380,7 +380,6 @@ fn echo(_: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> Re
     }
 }
 
-/// `SELECT` succeeds at every cluster level. Some clients ignore its error, and would then flush database 0.
 fn select(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArguments<'_>) -> ReplyResult {
     call.database = database(arguments.bytes()?)?;
     Ok(ok())

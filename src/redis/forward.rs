@@ -142,7 +142,7 @@ async fn run_at(
     let uses_strings = jobs.iter().any(|it| {
         it.job.watched().is_some() || it.job.commands().iter().any(|it| it.spec.collection().is_none())
     });
-    let (mut with_sources, mut widenings) = (!shared.store.has_held_calls(), 0);
+    let (mut with_sources, mut widenings) = (false, 0);
     loop {
         let sent: Vec<SentJob> = jobs.iter().map(|job| SentJob::of(shared, job, with_sources)).collect();
         let error = match shared

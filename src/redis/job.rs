@@ -76,23 +76,8 @@ impl RedisCommand {
         self.words.iter().map(|word| word.len() + 32).sum()
     }
 
-    /// Whether the command may fail or mean something else below cluster level 3.
-    pub fn needs_level(&self, database: u8) -> bool {
-        const BEGINNINGS: [&str; 10] =
-            ["incr", "decr", "expire", "pexpire", "persist", "getex", "eval", "pub", "move", "copy"];
-        let is_marked = |name: &Bytes| Key::named(database, name).is_ok_and(|key| key.is_marked());
-        BEGINNINGS.iter().any(|beginning| self.spec.name.starts_with(beginning))
-            || self.spec.name == "select" && self.words[1] != "0"
-            || self.spec.key_names(&self.words).any(is_marked)
-    }
-
     pub fn is_script(&self) -> bool {
         self.spec.right == NeededRight::Script
-    }
-
-    /// Whether the command may write a collection, which needs cluster level 7.
-    pub fn may_write_collection(&self) -> bool {
-        self.is_script() || self.spec.collection().is_some() && self.spec.writes()
     }
 
     /// Whether a read finds one string, element or count, whatever the size of a collection.

@@ -64,8 +64,7 @@ pub(crate) async fn accept_clients(
     shutdown: CancellationToken,
 ) {
     let server = Arc::new(RedisServer { service: service.clone(), tls, shutdown: shutdown.clone() });
-    // A new node stores its cluster level in its first turn, and the level decides what a key means. Clients get the errors
-    // of the node themselves.
+    // A new node stores in its first turn that it lacks the data of its cluster. Clients get the errors of the node themselves.
     let _ = service.0.store.member_table().await;
     let mut connections = JoinSet::new();
     let (store, pool) = (&service.0.store, service.0.store.redis_pool());

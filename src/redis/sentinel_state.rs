@@ -60,8 +60,6 @@ pub(super) struct SentinelView {
     pub silent: Vec<(NodeId, Option<Address>)>,
     /// Whether the other nodes have been told that this one has Sentinel clients.
     pub was_asked: bool,
-    /// Whether the cluster level is too low for offers.
-    pub lacks_level: bool,
     pub intake: Intake,
 }
 

@@ -21,7 +21,7 @@ use super::shared::{RedisSettings, RedisShared};
 use super::slow_log::SlowCommand;
 use super::subscriptions::Subscriptions;
 use super::{describe, info, relay, sentinel, serve_jobs, split};
-use crate::model::{Address, Feature, Instant, Key, Mode, NamedRefusal, Refusal};
+use crate::model::{Address, Instant, Key, Mode, NamedRefusal, Refusal};
 use crate::store::{AwaitedWrites, Cause, HeldBytes, HeldMark, ReplyRoom, Store, StoreError};
 
 /// Maximum size of the commands between `MULTI` and `EXEC`.
@@ -437,12 +437,6 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Err(error) => return self.refuse(error),
         };
         self.counters.add(ClientEvent::Command, 1);
-        if self.shared.store.has_low_level() && command.needs_level(self.state.database) {
-            Box::pin(self.shared.store.await_level()).await;
-        }
-        if command.may_write_collection() && self.shared.store.lacks(Feature::Collections) {
-            Box::pin(self.shared.store.await_feature(Feature::Collections)).await;
-        }
         let (name, state) = (command.spec.name, &*self.state);
         if self.shared.sentinel.refuses_writes()
             && (command.spec.writes() || command.is_script() || name == "exec")

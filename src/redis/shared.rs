@@ -17,7 +17,7 @@ use super::rights::ClientRights;
 use super::scan_cursors::ScanCursors;
 use super::sentinel_state::{SentinelSettings, SentinelState};
 use super::slow_log::SlowLog;
-use crate::model::{Feature, Instant, Key, NamedRefusal};
+use crate::model::{Instant, Key, NamedRefusal};
 use crate::store::{KeyCensus, Store, StoreError};
 
 /// Channels or patterns with their numbers of subscribers; `None` if there are too many.
@@ -152,13 +152,7 @@ impl RedisShared {
 
     /// The key with a name, if the client has a right to it.
     pub fn key(&self, rights: &ClientRights, database: u8, name: &Bytes) -> Result<Key, ReplyError> {
-        let mut key = Key::named(database, name).map_err(StoreError::from)?;
-        if database == 0 && key.is_marked() && !self.store.level()?.has(Feature::MarkedKeys) {
-            // Members of earlier releases remove a leading slash, and refuse the other names.
-            key = Key::new(name.clone()).map_err(|error| {
-                ReplyError(format!("ERR {error}, which needs cluster level 3; see `reknit status`"))
-            })?;
-        }
+        let key = Key::named(database, name).map_err(StoreError::from)?;
         rights.allow_keys(key.as_bytes())?;
         Ok(key)
     }

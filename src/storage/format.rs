@@ -1,7 +1,7 @@
 //! Format numbers: a store and a backup name the encoding of their rows.
 //!
 //! A release opens every format up to [`Format::LATEST`], and refuses later ones. A node writes the format of its
-//! cluster level, so an earlier release can open its data until that level rises.
+//! cluster level, so the last release can open its data until that level rises.
 //!
 //! A data directory names its format in a row. Without that row, its tables tell format 1 from format 2. A
 //! backup names it in its first line, such as `reknit backup 3`. Formats 1 and 2 both begin with `reknit
@@ -17,33 +17,37 @@ pub(super) const ROW: &[u8] = b"format";
 
 /// A format that this release can read and write. Format 1 is [converted](super::format1) instead.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
-pub(crate) struct Format(ClusterLevel);
+pub(crate) struct Format(u16);
 
 impl Format {
     /// Format 2, which release d5583f5 writes.
-    pub(crate) const SECOND: Format = Format(ClusterLevel::FIRST);
+    pub(crate) const SECOND: Format = Format(2);
+    /// The first format with sorted runs.
+    pub(super) const SORTED_RUNS: Format = Format(7);
+    /// The format to which a node converts earlier ones.
+    pub(crate) const CONVERTED: Format = Format::of(ClusterLevel::OLDEST);
     /// The latest format that this release knows.
-    pub(crate) const LATEST: Format = Format(ClusterLevel::LATEST);
+    pub(crate) const LATEST: Format = Format::of(ClusterLevel::LATEST);
 
     /// The format of a node at this cluster level.
     pub(crate) const fn of(level: ClusterLevel) -> Format {
-        Format(level)
+        Format(level.number() + 1)
     }
 
     /// The format with this number. Fails with [`StorageError::Format`] if this release does not know it.
     pub(crate) fn new(number: u16) -> Result<Format, StorageError> {
-        let level = number.checked_sub(1).and_then(ClusterLevel::new);
-        level.map(Format).ok_or_else(|| too_new(&format!("the data has format {number}")))
+        let known = Some(Format(number)).filter(|format| (Format::SECOND..=Format::LATEST).contains(format));
+        known.ok_or_else(|| too_new(&format!("the data has format {number}")))
     }
 
     /// The number of the format.
     pub(crate) const fn number(self) -> u16 {
-        self.0.number() + 1
+        self.0
     }
 
-    /// The cluster level that data of this format needs.
+    /// The cluster level at which a node with data of this format works.
     pub(crate) fn level(self) -> ClusterLevel {
-        self.0
+        ClusterLevel::new(self.0 - 1).unwrap_or(ClusterLevel::OLDEST)
     }
 }
 

@@ -18,8 +18,8 @@ use crate::model::collection::CollectionKind;
 /// Each change is atomic on one node, and has at most 10,000 elements with about 1 MiB together.
 ///
 /// # Errors
-/// `Invalid` if the key has [another type](StoreError::is_wrong_type), more than 700 bytes, or another policy than `lww`,
-/// and below cluster level 7. After `Unconfirmed`, a change may have been made.
+/// `Invalid` if the key has [another type](StoreError::is_wrong_type), more than 700 bytes, or another policy than `lww`.
+/// After `Unconfirmed`, a change may have been made.
 impl Store {
     /// The type, the size and the deadline of any key; `None` if it does not exist.
     pub async fn describe(&self, key: impl AsRef<[u8]>) -> Result<Option<KeyDescription>, StoreError> {

@@ -83,9 +83,6 @@ impl<'a> Evictor<'a> {
         let mut bytes = 0;
         loop {
             self.follow_changes(bytes).await?;
-            while self.store.awaits_cells().await? {
-                self.store.sleep(RETRY_PAUSE).await;
-            }
             let began = self.store.uptime();
             let survey = self.measure().await?;
             let (found, rest) = (survey.bytes, self.store.uptime().since(began) * REST_FACTOR);

@@ -9,10 +9,10 @@ use tokio::sync::watch;
 
 use super::cursor::{self, FeedCursor, INLINE_BYTES_MAX};
 use super::disk;
-use super::error::{Cause, StoreError, StoreErrorKind};
+use super::error::{Cause, StoreError};
 use super::row::KeyRow;
 use super::state::Store;
-use crate::model::{CursorId, Feature, Instant, PartitionChanges, PartitionId, Reply, Request};
+use crate::model::{CursorId, Instant, PartitionChanges, PartitionId, Reply, Request};
 use crate::node::scan;
 use crate::partitioned::change_filter;
 use crate::protocol::changes::FollowedKeys;
@@ -28,7 +28,7 @@ pub(super) const NO_KEYS: StepBounds = StepBounds { keys_max: 0, bytes_max: 0 };
 const PASSED_ENTRIES_MAX: usize = 65_536;
 /// Maximum interval between two reads of the disk, even if no notification about new data arrives.
 const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
-/// Interval between two looks at partitions below cluster level 3. From that level on, it is the longest pause between two looks.
+/// The longest pause between two looks at partitions.
 const PARTITIONS_INTERVAL: Duration = Duration::from_millis(100);
 /// A look at partitions occupies the loops of nodes. The next one waits for this many times its duration.
 const PAUSE_FACTOR: u32 = 10;
@@ -151,16 +151,15 @@ impl Store {
 
     /// Waits until a partition that this node has looked at may have changed, and then wakes all feeds.
     async fn await_changes(&self) {
-        if self.level().is_ok_and(|level| level.has(Feature::SharedUpkeep)) {
-            let _turn = self.0.signal_turn.lock().await;
-            let known = *self.0.change_signal.borrow();
-            if let Ok(reply) = self.send(Request::AwaitChanges { known })
-                && let Ok(Reply::Count(signal)) = reply.wait().await
-            {
-                self.0.change_signal.send_replace(signal);
-                return;
-            }
+        let turn = self.0.signal_turn.lock().await;
+        let known = *self.0.change_signal.borrow();
+        if let Ok(reply) = self.send(Request::AwaitChanges { known })
+            && let Ok(Reply::Count(signal)) = reply.wait().await
+        {
+            self.0.change_signal.send_replace(signal);
+            return;
         }
+        drop(turn);
         self.sleep(PARTITIONS_INTERVAL).await;
     }
 
@@ -276,21 +275,6 @@ impl Feed {
             () = limit => {}
         }
         Ok(())
-    }
-
-    /// Waits for the next changed keys of [`Store::notifications`]. Returns none if some may have been missed.
-    pub async fn next_rows(&mut self) -> Result<Vec<KeyRow>, StoreError> {
-        loop {
-            match self.look().await {
-                Ok(Some(step)) if step.is_reset || !step.rows.is_empty() => return Ok(step.rows),
-                Ok(Some(step)) if !step.is_whole => {}
-                Ok(_) => self.wait(Duration::MAX).await?,
-                Err(error) if error.kind() == StoreErrorKind::Unavailable => {
-                    self.store.sleep(RETRY_PAUSE).await
-                }
-                Err(error) => return Err(error),
-            }
-        }
     }
 
     /// How far the client has come.

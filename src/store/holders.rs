@@ -13,7 +13,7 @@ use super::remote_call::{Holder, RemoteCall};
 use super::state::Store;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
-use crate::model::{Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request};
+use crate::model::{Instant, Key, Mode, NodeId, Refusal, Reply, Request};
 
 /// Maximum time for which a client waits until some node takes its call.
 const SEARCH_TIME_MAX: Duration = Duration::from_secs(30);
@@ -40,11 +40,6 @@ impl<'a> HolderSearch<'a> {
     }
 
     pub async fn next(&mut self) -> Result<Holder, StoreError> {
-        self.store.await_feature(Feature::Collections).await;
-        if self.store.lacks(Feature::Collections) {
-            let refusal = Refusal::Policy("a collection needs cluster level 7; see `reknit status`".into());
-            return Err(if self.store.is_filling()? { StoreError::filling() } else { refusal.into() });
-        }
         loop {
             if let Some(holder) = self.left.pop_front() {
                 return Ok(holder);
@@ -111,9 +106,6 @@ impl Store {
         key: &Key,
         call: CollectionCall,
     ) -> Result<CollectionAnswer, StoreError> {
-        if matches!(call, CollectionCall::Change(_)) && self.lacks(Feature::Collections) {
-            Box::pin(self.await_feature(Feature::Collections)).await;
-        }
         match self.call_here(key, call.clone()).await {
             Err(error) if error.needs_keeper().is_some() => {
                 let remote = |_: &Holder| RemoteCall::Collection(key.clone(), call.clone());

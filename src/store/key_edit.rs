@@ -8,7 +8,7 @@ use bytes::Bytes;
 
 use super::requests::{BYTES_TYPE, delete, put};
 use crate::model::steps::{AtomicStep, StepAction};
-use crate::model::{Amount, Condition, Key, Lifetime, Policy, Refusal, Request, Version, WallTime};
+use crate::model::{Amount, Condition, Key, Lifetime, Refusal, Request, Version, WallTime};
 
 /// The value that a key shows.
 #[derive(Clone, Debug)]
@@ -115,21 +115,6 @@ impl KeyEdit {
         matches!(self.base, EditBase::Stored) && self.increments.is_empty()
     }
 
-    /// Turns a change of the deadline into a write of the value. A counter gets the returned request instead.
-    pub fn without_deadline_change(
-        &mut self,
-        key: &Key,
-        policy: Policy,
-        ttl: Option<Duration>,
-    ) -> Option<Request> {
-        if policy == Policy::Counter {
-            let (lifetime, condition) = (lifetime(ttl), Condition::Exists);
-            return Some(Request::Add { key: key.clone(), delta: 0, lifetime, condition });
-        }
-        self.base = EditBase::Put(self.value.as_ref()?.bytes.clone());
-        None
-    }
-
     /// About the size of its steps.
     pub fn size(&self, key: &Key) -> usize {
         let value = if let EditBase::Put(bytes) = &self.base { bytes.len() } else { 0 };
@@ -159,7 +144,7 @@ fn lifetime(ttl: Option<Duration>) -> Lifetime {
     ttl.map_or(Lifetime::Forever, Lifetime::For)
 }
 
-/// The request for a single step. It is cheaper than atomic steps, and needs no higher cluster level than the write.
+/// The request for a single step. It is cheaper than atomic steps.
 pub(super) fn single_request(step: AtomicStep) -> Request {
     let (key, condition, keep) = (step.key, Condition::from(step.condition), Lifetime::Keep);
     match step.action {

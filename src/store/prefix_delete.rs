@@ -92,20 +92,15 @@ impl Store {
             let _permit = self.reserve(page.found.len()).await;
             let mut sent = Vec::new();
             for (key, condition, exists) in page.found {
-                sent.push((self.send_write(delete(key.clone(), condition)).await, key, exists));
+                sent.push((self.send_write(delete(key, condition)).await, exists));
             }
             let mut failure = None;
-            for (reply, key, exists) in sent {
+            for (reply, exists) in sent {
                 match async { self.finish(reply?, Duration::ZERO).await }
                     .await
                     .map(|it| HeadDeletion::of(&it))
                 {
-                    Ok(Some(deletion)) => {
-                        if deletion.has_more {
-                            self.delete_rest(key).await?;
-                        }
-                        *deleted += u64::from(deletion.was_shown);
-                    }
+                    Ok(Some(deletion)) => *deleted += u64::from(deletion.was_shown),
                     Ok(None) => *deleted += u64::from(exists),
                     Err(error) if error.is_condition_failed() => {}
                     Err(error) => failure = Some(error),
@@ -115,13 +110,6 @@ impl Store {
             let Some((last, _)) = page.next else { return Ok(()) };
             span = span.after(Some(&last));
         }
-    }
-
-    /// Removes the elements under a key whose holder has release 0.1.7 or an earlier one, some thousands with each request.
-    pub(super) async fn delete_rest(&self, head: Key) -> Result<(), StoreError> {
-        let step = || self.ask(delete(head.clone(), Condition::None), Duration::ZERO);
-        while HeadDeletion::of(&step().await?).is_some_and(|deletion| deletion.has_more) {}
-        Ok(())
     }
 
     /// Waits for the prefixes that are being deleted, and refuses further ones.

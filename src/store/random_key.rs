@@ -18,13 +18,8 @@ use crate::protocol::changes;
 const PLACES_MAX: usize = 4;
 
 impl Store {
-    /// One of the live keys after a random place in the change log of a random partition.
-    pub(crate) async fn random_key(&self, random: u64) -> Result<Option<Key>, StoreError> {
-        self.random_key_of(random, None).await
-    }
-
-    /// Like [`Store::random_key`], in one database or in all. If such places have only deleted keys, it takes one of the first
-    /// keys of a listing, which passes those quickly.
+    /// One of the live keys after a random place in the change log of a random partition, in one database or in all. If such
+    /// places have only deleted keys, it takes one of the first keys of a listing, which passes those quickly.
     pub(crate) async fn random_key_of(
         &self,
         random: u64,

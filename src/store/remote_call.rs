@@ -17,7 +17,7 @@ use super::transaction::{KeyMark, RemoteCaller};
 use crate::driver::NoAnswer;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
-use crate::model::{Feature, Key, NodeId, Refusal, Reply};
+use crate::model::{Key, NodeId, Refusal, Reply, Vacant};
 use crate::protocol::wire::codec;
 
 /// Pause after the node could not be asked for calls.
@@ -38,9 +38,9 @@ pub(super) enum RemoteCall<J = ()> {
     Check(Vec<(Key, KeyMark)>),
     /// See [`Store::look_here`].
     Look(Key, Option<KeyMark>),
-    /// The commands of a protocol.
-    Jobs(J),
-    /// The same, with the only keys that they may use. From cluster level 9 on.
+    /// Nodes below cluster level 9 sent jobs without their keys.
+    Jobs(Vacant),
+    /// The commands of a protocol, with the only keys that they may use.
     HeldJobs(J, KeyScope),
 }
 
@@ -50,7 +50,7 @@ impl<J> RemoteCall<J> {
         match self {
             RemoteCall::Collection(key, _) => KeyScope::of([key.clone()]),
             RemoteCall::Mark(_) | RemoteCall::Check(_) | RemoteCall::Look(..) => KeyScope::default(),
-            RemoteCall::Jobs(_) => KeyScope::all(),
+            RemoteCall::Jobs(vacant) => match *vacant {},
             RemoteCall::HeldJobs(_, scope) => scope.clone(),
         }
     }
@@ -125,10 +125,7 @@ impl Store {
         scope: &KeyScope,
         uses_strings: bool,
     ) -> Result<T, StoreError> {
-        let call = codec::encode_call(&match self.has_held_calls() {
-            true => RemoteCall::HeldJobs(jobs, scope.clone()),
-            false => RemoteCall::Jobs(jobs),
-        });
+        let call = codec::encode_call(&RemoteCall::HeldJobs(jobs, scope.clone()));
         let hold = self.0.holds.hold(scope.clone(), Some(to.clone()), HoldWait::UntilAnswer).await;
         let mut servers = BTreeSet::new();
         if uses_strings
@@ -153,11 +150,6 @@ impl Store {
             drop(sender.send(store.await_away(hold, calls).await));
         });
         decode_answer(&answer.await.map_err(|_| NoAnswer::Stopped)??)
-    }
-
-    /// Whether all members check the keys of a call, and take its scripts by their ids.
-    pub(crate) fn has_held_calls(&self) -> bool {
-        !self.lacks(Feature::HeldCalls)
     }
 
     pub(super) async fn call_at<T: DeserializeOwned>(
@@ -235,7 +227,6 @@ impl Store {
             RemoteCall::Mark(keys) => encode_answer(self.marks_here(keys).await),
             RemoteCall::Check(marks) => encode_answer(self.are_unchanged(marks).await),
             RemoteCall::Look(key, known) => encode_answer(self.look_here(&key, known).await),
-            RemoteCall::Jobs(jobs) => encode_answer(run_jobs(jobs, KeyScope::all()).await),
             RemoteCall::HeldJobs(jobs, held) => encode_answer(run_jobs(jobs, held).await),
         }
     }

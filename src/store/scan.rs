@@ -9,9 +9,7 @@ use super::error::StoreError;
 use super::row::KeyRow;
 use super::span::{KeySpan, Position};
 use super::state::{ScanPermit, Store};
-use crate::model::{
-    Key, KeyRecord, PartitionId, Policies, RecordQuery, Reply, Request, UnservedPartition, Version,
-};
+use crate::model::{Key, KeyRecord, PartitionId, Policies, Reply, Request, UnservedPartition, Version};
 use crate::storage::Read;
 use crate::storage::rows::walk::RecordWalk;
 
@@ -180,15 +178,6 @@ impl Store {
             walk.is_full |= self.0.clock.now().mono >= ends;
         }
         Ok(walk)
-    }
-
-    /// The next records of all partitions, whether no other record is in the range, and the partitions that are left out.
-    pub(crate) async fn query_records(
-        &self,
-        query: RecordQuery,
-        is_partial: bool,
-    ) -> Result<(Vec<KeyRecord>, bool, Vec<UnservedPartition>), StoreError> {
-        self.ask_for_records(Request::List { partitions: Vec::new(), query, is_partial }).await
     }
 
     async fn ask_for_records(

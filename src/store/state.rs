@@ -17,7 +17,6 @@ use super::disk::SharedReader;
 use super::error::{Cause, StoreError};
 use super::holds::{HoldTable, HoldWait, KeyHold, OVERDUE_AFTER};
 use super::lagging::LaggingCursors;
-use super::level_watch::LevelWatch;
 use super::settings_look::SettingsLook;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
@@ -98,7 +97,6 @@ pub(super) struct StoreState {
     /// Whether this process has made or served a call between nodes.
     pub has_called: AtomicBool,
     pub last_look: ArcSwapOption<SettingsLook>,
-    pub level: LevelWatch,
     pub holds: Arc<HoldTable>,
     key_turns: [Mutex<()>; KEY_TURNS],
     scans: Arc<Semaphore>,
@@ -150,7 +148,6 @@ impl StoreParts {
         Store(Arc::new(StoreState {
             mailbox: ArcSwapOption::from_pointee(self.mailbox),
             reader: self.reader,
-            level: LevelWatch::new(self.clock.now().mono),
             clock: self.clock,
             tasks: self.tasks,
             notifier: self.notifier,

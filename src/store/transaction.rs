@@ -43,9 +43,7 @@ use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
 };
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{
-    Condition, Dot, Feature, Key, KeyRecord, Request, Row, Version, WallTime, WriteClock, row,
-};
+use crate::model::{Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, WriteClock, row};
 use crate::protocol::gate::known_part;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, Table};
@@ -375,7 +373,7 @@ impl<'a> KeyTransaction<'a> {
 
     /// Like [`KeyTransaction::mark`], but also reveals later changes that undo each other. Only a holder of the key can see these.
     pub(super) fn watch(&mut self, key: &Key) -> Result<KeyMark, StoreError> {
-        if !self.has_replica_of(key)? && !self.store.lacks(Feature::Collections) {
+        if !self.has_replica_of(key)? {
             return Err(self.fail(StoreError::lacking(key)));
         }
         let mark = self.mark(key)?;
@@ -703,9 +701,7 @@ impl<'a> KeyTransaction<'a> {
         }
         let (edits, mut conditions) = (std::mem::take(&mut self.edits), std::mem::take(&mut self.conditions));
         let mut edits = Vec::from_iter(edits);
-        let needs_clock = self.has_exact_deadlines
-            && self.store.is_partitioned()
-            && !self.store.lacks(Feature::Collections);
+        let needs_clock = self.has_exact_deadlines && self.store.is_partitioned();
         if !self.collections.is_empty() || needs_clock {
             // No condition covers a collection or the time, so the steps must run in this turn.
             let mut keys = edits
@@ -721,20 +717,7 @@ impl<'a> KeyTransaction<'a> {
             edits.sort_by_key(|(key, edit)| key.element().map(|(kind, _)| (edit.value.is_none(), kind)));
         }
         let mut steps = Vec::with_capacity(edits.len());
-        for (key, mut edit) in edits {
-            if edit.is_only_deadline()
-                && self.store.is_placed(&key)
-                && !self.store.level()?.has(Feature::Cells)
-            {
-                // The node that holds the key may not know changes of deadlines.
-                let ttl = self.time_until(edit.deadline());
-                if let Some(request) = edit.without_deadline_change(&key, self.store.policy(&key), ttl)
-                    && steps.is_empty()
-                    && conditions.len() == 1
-                {
-                    return Ok(Some(request));
-                }
-            }
+        for (key, edit) in edits {
             let mut condition = conditions.remove(&key);
             let ttl = self.time_until(edit.deadline());
             steps.extend(edit.into_actions(ttl).map(|action| AtomicStep {

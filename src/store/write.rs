@@ -4,12 +4,10 @@ use std::time::Duration;
 
 use super::collection_call::CollectionCall;
 use super::error::{Cause, StoreError};
-use super::requests::{ATTEMPTS_MAX, contended, put};
+use super::requests::{ATTEMPTS_MAX, contended};
 use super::state::Store;
 use crate::driver::PendingReply;
-use crate::model::{
-    Amount, Condition, Feature, Key, Lifetime, NamedRefusal, Policy, Reply, Request, Version, WallTime, row,
-};
+use crate::model::{Amount, Condition, Key, Lifetime, Reply, Request, Version, WallTime, row};
 
 /// Maximum time to live: ten years with their leap days.
 pub const TTL_MAX: Duration = Duration::from_secs(3653 * 86_400);
@@ -20,39 +18,11 @@ impl Store {
     /// Checks a write and gives it to the node, which handles writes in this order. [`Store::finish`] waits for it.
     pub(crate) async fn start(&self, request: Request) -> Result<PendingReply, StoreError> {
         self.check_limits(&request)?;
-        if self.needs_level(&request) && self.has_low_level() {
-            Box::pin(self.await_level()).await;
-        }
         self.send_write(request).await
     }
 
     /// Carries out a write within the quota. `timeout` is its time for confirmations.
     pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
-        let delete = matches!(request, Request::Delete { .. }).then(|| request.clone());
-        match (self.write_once(request, timeout).await, delete) {
-            (Err(error), Some(delete)) => Box::pin(self.delete_in_steps(delete, error)).await,
-            (result, _) => result,
-        }
-    }
-
-    /// Repeats a delete without the elements, if a holder of release 0.1.7 or earlier has refused it for their number. Passes on any other error.
-    pub(crate) async fn delete_in_steps(
-        &self,
-        request: Request,
-        error: StoreError,
-    ) -> Result<Reply, StoreError> {
-        match request {
-            Request::Delete { ref key, condition: Condition::None, timeout, .. }
-                if error.is(NamedRefusal::TooManyElements) =>
-            {
-                self.delete_rest(key.head()).await?;
-                self.write_once(request, timeout).await
-            }
-            _ => Err(error),
-        }
-    }
-
-    async fn write_once(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
         let _permit = self.reserve(1).await;
         self.finish(self.start(request).await?, timeout).await
     }
@@ -76,27 +46,6 @@ impl Store {
     /// Whether a write of this key leaves the values that its client has not read.
     pub(crate) fn keeps_unread(&self, key: &Key) -> bool {
         self.policy(key).has_causality_tokens()
-    }
-
-    /// Changes a deadline with requests that nodes below cluster level 3 can forward.
-    async fn rewrite_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
-        let request = |values: &[Version], unchanged| {
-            let old = match values {
-                [] => return Ok(None),
-                [old] => old,
-                _ => return Err(StoreError::siblings(key, values.len())),
-            };
-            let ttl = match lifetime {
-                Lifetime::Forever => None,
-                Lifetime::For(time) => Some(time),
-                Lifetime::Keep => remaining(old, self.now()),
-            };
-            Ok(Some(match self.policy(key) == Policy::Counter {
-                true => Request::Add { key: key.clone(), delta: 0, lifetime, condition: Condition::Exists },
-                false => put(key.clone(), old.value.clone(), old.content_type.clone(), ttl, unchanged),
-            }))
-        };
-        Ok(self.rewrite(key, Duration::ZERO, request).await?.1.is_some())
     }
 
     /// Reads a key, and writes it unless another client has changed it since; then it begins again. `request` gets the
@@ -136,10 +85,6 @@ impl Store {
 
     /// Changes the deadline of a key. Returns whether the key has a value.
     pub(crate) async fn change_deadline(&self, key: &Key, lifetime: Lifetime) -> Result<bool, StoreError> {
-        self.await_level().await;
-        if !self.level()?.has(Feature::Cells) {
-            return self.rewrite_deadline(key, lifetime).await;
-        }
         match self
             .write_for_value(Request::Expire { key: key.clone(), lifetime, condition: Condition::Exists })
             .await

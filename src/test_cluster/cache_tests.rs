@@ -37,7 +37,7 @@ fn a_cache_evicts_the_nearest_deadlines_and_nothing_else() {
 
 #[test]
 fn counts_follow_each_expiry_at_every_level() {
-    for (level, rules) in itertools::iproduct!(["5", "latest"], ["", "=4x1"]) {
+    for (level, rules) in itertools::iproduct!(["10", "latest"], ["", "=4x1"]) {
         let cluster = TestCluster::new(1, 2, &config(&[("placement", rules), ("max_cluster_level", level)]));
         let ask = |line: &str| cluster.run(ask_store(cluster.store(0), line));
         (0..30).for_each(|number| {

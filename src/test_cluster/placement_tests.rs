@@ -3,7 +3,6 @@
 use super::tests::config;
 use super::*;
 use crate::Mutation;
-use crate::model::ClusterLevel;
 use crate::redis::RedisService;
 use crate::redis::tests::{ask_session, ask_store};
 
@@ -44,10 +43,8 @@ fn wait_ignores_the_writes_from_before_its_connection() {
 }
 
 /// The longest time from the answer to a write until a watch at another node has it.
-fn longest_delay(level_max: ClusterLevel) -> Duration {
-    let config = config(&[("placement", "=8x1")]);
-    let settings = Settings { level_max, ..config.settings() };
-    let cluster = TestCluster::with_settings(3, 3, settings, &config);
+fn longest_delay() -> Duration {
+    let cluster = TestCluster::new(3, 3, &config(&[("placement", "=8x1")]));
     let (mut watch, now) = (cluster.store(0).watch(""), || cluster.executor.now().mono);
     cluster.run(watch.next()).unwrap();
     let delay = |number: u64| {
@@ -64,9 +61,9 @@ fn longest_delay(level_max: ClusterLevel) -> Duration {
 }
 
 #[test]
-fn changes_are_pushed_from_level_3_on_and_polled_below() {
-    let [pushed, polled] = [ClusterLevel::THIRD, ClusterLevel::SECOND].map(longest_delay);
-    assert!(pushed * 2 < polled && polled < Duration::from_millis(200), "{pushed:?} and {polled:?}");
+fn changes_are_pushed_to_a_node_that_follows_them() {
+    let delay = longest_delay();
+    assert!(delay < Duration::from_millis(100), "{delay:?}");
 }
 
 #[test]

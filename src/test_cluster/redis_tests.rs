@@ -9,7 +9,6 @@ use rand_chacha::ChaCha8Rng;
 
 use super::tests::config;
 use super::*;
-use crate::model::ClusterLevel;
 use crate::redis::tests::{ask_session, ask_store};
 use crate::redis::{RedisService, RedisSession};
 
@@ -177,7 +176,6 @@ fn the_first_clients_of_a_new_node_get_all_that_the_highest_level_offers() {
         let (lines, replies) = cases[seed as usize];
         let mut cluster = TestCluster::new(seed, 1, &config(&[("placement", placement)]));
         let (first, second) = (cluster.add_node(), cluster.add_node());
-        assert!(!cluster.store(first).has_low_level());
 
         let (increment, answer) = cluster.run(async {
             for node in [first, second] {
@@ -201,25 +199,6 @@ fn a_node_that_meets_none_of_its_seeds_takes_each_plain_write_and_calls_nothing_
     for command in ["GET other", "SET other v NX", "INCR n", "HGETALL h"] {
         let answer = ask(&cluster, node, command);
         assert!(answer.starts_with("-LOADING"), "{command}: {answer}");
-    }
-}
-
-#[test]
-fn below_level_3_keys_keep_their_old_rules_and_other_databases_stay_empty() {
-    for placement in ["", "=4x1"] {
-        let config = config(&[("placement", placement)]);
-        let settings = Settings { level_max: ClusterLevel::SECOND, ..config.settings() };
-        let cluster = TestCluster::with_settings(1, 2, settings, &config);
-        for node in [0, 1] {
-            assert_eq!(
-                ask(&cluster, node, "SET /users a | EXPIRE users 9 | TTL users | APPEND users b"),
-                "+OK :1 :9 :2"
-            );
-            for write in ["SET a//b 1", "SELECT 1 | SET a 1", "SELECT 1 | MULTI | SET a 1 | SET b 1 | EXEC"] {
-                assert!(ask(&cluster, node, write).contains("needs cluster level 3"), "{write}");
-            }
-            assert_eq!(ask(&cluster, node, "SELECT 1 | FLUSHDB | SELECT 0 | GET users"), "+OK +OK +OK $2 ab");
-        }
     }
 }
 

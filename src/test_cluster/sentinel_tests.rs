@@ -146,14 +146,6 @@ fn the_named_node_keeps_the_queues_and_a_member_that_is_down_stays_listed() {
 }
 
 #[test]
-fn no_node_is_named_while_earlier_releases_may_be_members() {
-    let fleet = Fleet::new(1, "aa", &[("max_cluster_level", "4")]);
-    fleet.cluster.advance(FAILOVER);
-    assert!(fleet.ask(0, ASK).contains("needs cluster level 5"));
-    assert!(fleet.ask(0, "INFO replication").contains("named_by_sentinel:0"));
-}
-
-#[test]
 fn clients_follow_the_larger_side_of_a_partition_and_subscribers_are_told() {
     let fleet = Fleet::new(1, "aaa", &[]);
     let ((first, mut client), mut subscriber) = (fleet.client(2).unwrap(), fleet.services[0].connect());

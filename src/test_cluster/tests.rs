@@ -268,19 +268,3 @@ fn a_cursor_of_1024_partitions_is_short_and_works_at_another_node() {
     let (keys, _, is_reset) = cluster.run(follow(cluster.store(1), &cursor));
     assert_eq!((keys, is_reset), (vec!["new".to_owned()], false));
 }
-
-#[test]
-fn at_the_first_level_no_node_gets_steps_or_a_question_for_a_cursor() {
-    let mut cluster = TestCluster::new(1, 1, &config(&[("placement", "=64"), ("max_cluster_level", "1")]));
-    cluster.config.capacity = 0;
-    let node = cluster.add_node();
-    cluster.settle();
-    let puts = || (0..200).map(|n| Mutation::put(format!("k{n}"), "v"));
-
-    let refused = cluster.run(cluster.store(node).apply(puts())).unwrap_err();
-    assert!(refused.to_string().contains("send them to node0"), "{refused}");
-    cluster.run(cluster.store(0).apply(puts())).unwrap();
-    let (_, cursor, _) = cluster.run(follow(cluster.store(0), &[]));
-    let (keys, _, is_reset) = cluster.run(follow(cluster.store(node), &cursor));
-    assert_eq!((cursor.len() > 3000, keys.len(), is_reset), (true, 0, false));
-}

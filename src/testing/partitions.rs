@@ -81,7 +81,7 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     crossed: Option<(char, char)>,
     /// The conflict policies of nodes that start from now on.
     pub policies: Policies,
-    /// Nodes that start as a release of the first cluster level.
+    /// Nodes that start as the last release.
     pub earlier_release: BTreeSet<char>,
     /// Share of the messages that are lost.
     pub loss: f64,
@@ -185,7 +185,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
         let mut settings = stepped::settings(name, seeds.copied(), &self.policies);
         settings.timing.scrub_interval = None;
         if self.earlier_release.contains(&name) {
-            settings.level_max = crate::model::ClusterLevel::FIRST;
+            settings.level_max = crate::model::ClusterLevel::OLDEST;
         }
         let own = self.own[&name].clone();
         let node = PartitionedNode::open(disk.start(), settings, own, self.rng.random(), self.nodes.time());

@@ -58,13 +58,13 @@ const NEVER: Duration = Duration::from_secs(1_000_000);
 /// # Panics
 /// Panics if a line is invalid, or if the node sets a timer in the past.
 pub fn transcript(script: &str) -> String {
-    transcript_at(ClusterLevel::FIRST, script)
+    transcript_at(ClusterLevel::OLDEST, script)
 }
 
-/// The transcript at the first cluster level. If a line has other outputs at the latest level, these follow.
+/// The transcript at the oldest cluster level. If a line has other outputs at the latest level, these follow.
 #[cfg(test)]
 pub(crate) fn at_both_levels(script: &str) -> String {
-    let texts = [ClusterLevel::FIRST, ClusterLevel::LATEST].map(|level| transcript_at(level, script));
+    let texts = [ClusterLevel::OLDEST, ClusterLevel::LATEST].map(|level| transcript_at(level, script));
     let lines = texts.each_ref().map(|text| Vec::from_iter(text.split_inclusive('\n')));
     let [first, latest] = lines.each_ref().map(|lines| lines.chunk_by(|_, next| next.starts_with(' ')));
     let mut text = String::new();

@@ -40,9 +40,7 @@ fn every_name_of_the_last_release_is_still_offered() {
 
     assert!(released.lines().count() > 1000);
     assert!(lost.is_empty(), "programs of the last release use these names: {lost:#?}");
-    for unknown in
-        ["arguments get --melt", "event melted", "metric melt", "field melt", "verb melt"]
-    {
+    for unknown in ["arguments get --melt", "event melted", "metric melt", "field melt", "verb melt"] {
         assert!(!is_offered(unknown), "{unknown}");
     }
 }

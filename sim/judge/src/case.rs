@@ -17,11 +17,6 @@ use crate::network::NEVER;
 
 /// The number of latest writes of each kind that a read is compared with, unless it is final.
 const RECENT_MAX: usize = 24;
-/// The level from which deletes leave evidence, and renewals and increments merge.
-pub(crate) const EVIDENCE_LEVEL: u16 = 3;
-
-/// The level from which a node can ask another one whether it has a write to a partition.
-const OWN_WRITES_LEVEL: u16 = 8;
 
 /// A rule that an answer breaks, and how.
 #[derive(Debug)]
@@ -225,9 +220,7 @@ impl<'a> Case<'a> {
         let has_no_losses =
             || self.cluster.nodes.iter().all(|life| life.losses_of(self.subject.key).next().is_none());
         self.is_placed(at)
-            && earlier.any(|since| {
-                self.cluster.was_calm(since.began, at.ended) && !self.is_below(OWN_WRITES_LEVEL, *since)
-            })
+            && earlier.any(|since| self.cluster.was_calm(since.began, at.ended))
             && has_no_losses()
     }
 
@@ -315,7 +308,7 @@ impl<'a> Case<'a> {
         self.excuses(Limit::RemovedRenewal, || {
             is_renewal && nodes.clone().filter(may_be_author).any(was_removed)
         }) || self.excuses(Limit::Orphaned, || self.may_have_ended_after(write))
-            || self.excuses(Limit::OrphanedBelow3, || self.is_below(EVIDENCE_LEVEL, write.at))
+            || self.excuses(Limit::OrphanedBelow3, || self.cluster.settings.has_old_deletes)
             || self.excuses(Limit::OrphanedWithoutEvidence, || self.cluster.settings.may_lack_evidence)
     }
 
@@ -332,24 +325,13 @@ impl<'a> Case<'a> {
             || !facts.elements.is_empty() && self.earlier(&facts.string.puts).any(is_later)
     }
 
-    /// Whether an operation may have run below a cluster level.
-    pub fn is_below(&self, level: u16, at: Moment) -> bool {
-        let is_server = |node: &usize| {
-            *node == at.node || self.is_placed(at) && self.cluster.nodes[*node].has_started_by(at.ended)
-        };
-        (0..self.cluster.nodes.len())
-            .filter(is_server)
-            .any(|node| self.cluster.nodes[node].level_at(at.began) < level)
-    }
-
-    /// Whether a limit lets a value return that `successor` has deleted or replaced.
-    pub fn may_return(&self, value: &Write, successor: &Write) -> bool {
+    /// Whether a limit lets a deleted or replaced value return.
+    pub fn may_return(&self, value: &Write) -> bool {
         let until = self.read.at.ended;
         let lives = || self.cluster.nodes.iter();
         let is_since = |at: &Duration| (value.at.began..=until).contains(at);
         let is_imported = || lives().any(|life| life.imports.iter().any(is_since));
         let has_outsider = || lives().any(|life| life.was_outsider_by(until));
-        let is_old_level = || self.is_below(EVIDENCE_LEVEL, successor.at);
         let was_corrupt = || {
             lives()
                 .flat_map(|life| life.losses_of(self.subject.key))
@@ -361,7 +343,6 @@ impl<'a> Case<'a> {
                 .flat_map(|life| &life.kept_without_evidence)
                 .any(|(at, key)| is_since(at) && is_named(key))
         }) || self.excuses(Limit::OldImport, || is_imported() && self.cluster.settings.may_lack_evidence)
-            || self.excuses(Limit::UndoneBelow3, || is_old_level() && (is_imported() || has_outsider()))
             || self.excuses(Limit::CorruptCopy, || has_outsider() && was_corrupt())
     }
 

@@ -1,4 +1,4 @@
-//! The lives of the nodes: their processes, disks, levels and membership.
+//! The lives of the nodes: their processes, disks and membership.
 
 use std::time::Duration;
 
@@ -43,7 +43,6 @@ pub(crate) struct NodeLife {
     pub meetings: Vec<(Duration, usize)>,
     /// Whether it has had to resync at its first meeting: it has run beside a cluster that did not know it.
     was_stranger: bool,
-    levels: Vec<(Duration, u16)>,
     last_backup: Option<Duration>,
 }
 
@@ -104,7 +103,6 @@ impl<'a> Cluster<'a> {
             Event::Corrupted(node, key) => {
                 self.nodes[*node].losses.push(DiskLoss { at, key: Some(key.clone()), backup: None });
             }
-            Event::Level(node, level) => self.nodes[*node].levels.push((at, *level)),
             Event::Placed { prefix, partitions, is_everywhere } => self.placed.push(PlacedPrefix {
                 prefix: prefix.clone(),
                 partitions: *partitions,
@@ -130,12 +128,6 @@ impl<'a> Cluster<'a> {
 
     fn replace_disk(&mut self, at: Duration, node: usize, disk: NewDisk) {
         let backup = self.nodes[node].last_backup.filter(|_| disk == NewDisk::Backup);
-        let level = match disk {
-            NewDisk::Empty => 0,
-            NewDisk::Backup => backup.map_or(0, |backup| self.nodes[node].level_at(backup)),
-            NewDisk::CloneOf(source) => self.nodes[source].level_at(at),
-        };
-        self.nodes[node].levels.push((at, level));
         self.nodes[node].losses.push(DiskLoss { at, key: None, backup });
     }
 
@@ -152,7 +144,8 @@ impl<'a> Cluster<'a> {
     /// Whether some nodes had a placement rule for a key, while others had not yet restarted with it.
     pub fn did_rules_differ(&self, key: &[u8], at: Duration) -> bool {
         let first_use = |rule: &PlacedPrefix| {
-            let is_same = |other: &&PlacedPrefix| other.prefix == rule.prefix && other.partitions == rule.partitions;
+            let is_same =
+                |other: &&PlacedPrefix| other.prefix == rule.prefix && other.partitions == rule.partitions;
             self.placed.iter().find(is_same).map_or(rule.since, |first| first.since)
         };
         let Some(since) = self.rules_of(key).map(first_use).filter(|since| *since <= at).max() else {
@@ -211,11 +204,6 @@ impl<'a> Cluster<'a> {
 impl NodeLife {
     pub fn has_started_by(&self, at: Duration) -> bool {
         self.starts.first().is_some_and(|start| *start <= at)
-    }
-
-    pub fn level_at(&self, at: Duration) -> u16 {
-        let next = self.levels.partition_point(|(since, _)| *since < at);
-        next.checked_sub(1).map_or(0, |last| self.levels[last].1)
     }
 
     /// The end of the process that runs at `at`.

@@ -1,6 +1,6 @@
 //! Whether a value may have expired or been evicted, and whether it must have expired (docs/conflicts.md, Deadlines).
 
-use crate::case::{Case, EVIDENCE_LEVEL};
+use crate::case::Case;
 use crate::history::Lifetime;
 use crate::keys::{Moment, Write};
 use crate::names::Limit;
@@ -161,9 +161,6 @@ impl<'a> Case<'a> {
         let is_large = value.value().is_some_and(|bytes| bytes.len() >= LARGE_BYTES_MIN);
         self.excuses(Limit::MissedRenewal, || is_element && self.earlier(&facts.renewals).any(restarts))
             || self.excuses(Limit::LargeElement, || is_element && is_large && is_far_behind())
-            || self.excuses(Limit::RenewalRewrites, || {
-                self.is_below(EVIDENCE_LEVEL, renewal.at) || self.is_below(EVIDENCE_LEVEL, life.at)
-            })
     }
 
     /// Whether the string of a put may have expired or been evicted.
@@ -190,10 +187,7 @@ impl<'a> Case<'a> {
         let has_deadline = || {
             self.earlier(&facts.renewals).chain(self.earlier(&facts.string.puts)).any(|it| it.ttl().is_some())
         };
-        let is_covered = |eviction: &Write| {
-            self.may_see(write, eviction.at)
-                || self.excuses(Limit::UndoneBelow3, || self.is_below(EVIDENCE_LEVEL, eviction.at))
-        };
+        let is_covered = |eviction: &Write| self.may_see(write, eviction.at);
         let mut evictions =
             self.earlier(&facts.evictions).filter(|eviction| eviction.at.ended >= self.subject.full_since);
         evictions.any(is_covered) && has_deadline()

@@ -10,8 +10,6 @@ use crate::keys::Write;
 use crate::names::{Limit, Rule};
 use crate::values::unwritten;
 
-/// The level from which a confirmed edit outranks all earlier ones.
-const CONFIRMED_EDITS_LEVEL: u16 = 10;
 /// The number of edits up to which each read of a patched value is compared with their replay. A final read always is.
 const REPLAYED_MAX: usize = 64;
 
@@ -76,7 +74,7 @@ impl<'a> Case<'a> {
             self.decides_fork(strategy, edit, head)
         };
         let is_rewritten = || self.renewals_of(head).next().is_some();
-        rule.filter(|_| !self.may_return(head, edit) && !self.excuses(Limit::RenewalRewrites, is_rewritten))
+        rule.filter(|_| !self.may_return(head) && !self.excuses(Limit::RenewalRewrites, is_rewritten))
     }
 
     /// An edit is hidden until all that it is based on have arrived. Only the disk of its author certainly has them.
@@ -100,8 +98,7 @@ impl<'a> Case<'a> {
     /// Whether a view that ends with `head` undoes a confirmed edit, although `head` neither followed nor overlapped it.
     fn undoes_confirmed(&self, strategy: Strategy, edit: &'a Write, head: &'a Write) -> bool {
         let is_asked = self.is_final() || self.read.is_majority;
-        let is_unprotected =
-            || strategy != Strategy::PreferNetwork || self.is_below(CONFIRMED_EDITS_LEVEL, edit.at);
+        let is_unprotected = || strategy != Strategy::PreferNetwork;
         // Once a delete is collected, only its timestamp can tell which edits of a returning node came before it.
         let seems_later = || {
             let has_returned = self.cluster.nodes[head.at.node].was_outsider_by(self.read.at.ended);
@@ -179,9 +176,7 @@ impl<'a> Case<'a> {
         let edits = || string.lists().into_iter().flat_map(|edits| self.possible(edits));
         let is_rival = |one: &'a Write, other: &'a Write| {
             let is_based_on = |later: &'a Write, earlier: &'a Write| {
-                self.saw(earlier, later.at)
-                    && earlier.at.node == later.at.node
-                    && !self.may_return(earlier, later)
+                self.saw(earlier, later.at) && earlier.at.node == later.at.node && !self.may_return(earlier)
             };
             one.at != other.at && !is_based_on(one, other) && !is_based_on(other, one)
         };

@@ -35,6 +35,8 @@ pub struct Settings {
     pub tombstone_grace: Duration,
     /// Whether the cluster is old enough, or its bounds small enough, to have lost evidence of deletes.
     pub may_lack_evidence: bool,
+    /// Whether its deletes leave no evidence at all, like those from below cluster level 3.
+    pub has_old_deletes: bool,
     /// The time in which two nodes are in step again after a start, a cut or a disturbance.
     pub recovery_time: Duration,
     /// The time in which a write then reaches the other node.
@@ -267,8 +269,6 @@ pub enum Event {
     Disturbed(bool),
     /// The wall clock of a node shows these milliseconds. Between two such events, it does not go back.
     Clock(usize, u64),
-    /// A node has reached a cluster level.
-    Level(usize, u16),
     /// From now on, a placement rule may apply to this prefix.
     Placed {
         /// The beginning of the keys.

@@ -8,9 +8,6 @@ use crate::keys::{Read, Seen, Write};
 use crate::names::{Limit, Rule};
 use crate::values::unwritten;
 
-/// The level from which a resync knows the retired origins of its peer.
-const RETIRED_RANGES_LEVEL: u16 = 4;
-
 impl<'a> Case<'a> {
     /// All values stay, until a write that has seen them replaces them. Equal values may read as one.
     pub fn judge_siblings(&self, found: &[Bytes]) -> Ruling {
@@ -59,13 +56,9 @@ impl<'a> Case<'a> {
             }
             Context::Held => write.at != put.at && self.saw(put, write.at) && !self.may_expire(put, write.at),
         };
-        let has_outsider = || self.cluster.nodes.iter().any(|life| life.was_outsider_by(self.read.at.ended));
         has_seen
-            && !self.may_return(put, write)
+            && !self.may_return(put)
             && !self.excuses(Limit::RenewalRewrites, || self.renewals_of(put).next().is_some())
-            && !self.excuses(Limit::SiblingBelow4, || {
-                self.is_below(RETIRED_RANGES_LEVEL, write.at) && has_outsider()
-            })
     }
 
     fn may_be_gone(&self, put: &'a Write) -> bool {

@@ -2,16 +2,10 @@
 
 use std::time::Duration;
 
-use crate::case::{Case, EVIDENCE_LEVEL};
-use crate::history::Policy;
+use crate::case::Case;
 use crate::keys::Write;
-use crate::names::Limit;
 
-/// The level from which members note their sides, and those without a value abstain.
-const SIDES_LEVEL: u16 = 9;
-
-/// The level from which the branches of writers that race count as one side, and the time in which each must receive the other's.
-const RACES_LEVEL: u16 = 10;
+/// The branches of writers that race count as one side if each receives the other's within this time.
 const RACE_TIME_MAX: Duration = Duration::from_secs(3);
 
 /// The certain facts about the sides of two concurrent writes.
@@ -38,12 +32,7 @@ impl<'a> Case<'a> {
         let facts = self.subject.facts;
         let may_tie = |put: &&Write| (put.stamps.0..=put.stamps.1).contains(&rival.stamps.0);
         let is_plain = facts.renewals.is_empty() && facts.string.adds.is_empty();
-        // Below the level of cells, the values of a counter are no versions, and have an order of their own.
-        let is_old_counter = self.subject.policy == Policy::Counter
-            && self.excuses(Limit::IncrementsBelow3, || {
-                [favourite, rival].iter().any(|put| self.is_below(EVIDENCE_LEVEL, put.at))
-            });
-        if !is_plain || is_old_counter || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
+        if !is_plain || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
             return false;
         }
         // A poll ends with a value that expires or is replaced before all votes are in.
@@ -60,9 +49,7 @@ impl<'a> Case<'a> {
         if self.cluster.settings.decides_by_age {
             return sides.is_older;
         }
-        // Below the level of sides, age may have decided.
         sides.is_larger()
-            && (sides.is_older || self.has_level(SIDES_LEVEL, edit.at.began.min(rival.at.began)))
     }
 
     /// Whether two edits have raced on one side, and most members had both before their only rival could arrive.
@@ -79,17 +66,12 @@ impl<'a> Case<'a> {
         };
         have_raced
             && !self.cluster.settings.decides_by_age
-            && self.has_level(RACES_LEVEL, began.min(rival.at.began))
             && self.has_lasting_sides(&[one, other, rival])
             && 2 * self.members().filter(had_both).count() > self.members().count()
     }
 
     fn members(&self) -> impl Iterator<Item = usize> {
         (0..self.cluster.nodes.len()).filter(|node| !self.cluster.nodes[*node].starts.is_empty())
-    }
-
-    fn has_level(&self, level: u16, at: Duration) -> bool {
-        self.members().all(|node| self.cluster.nodes[node].level_at(at) >= level)
     }
 
     /// Whether the read is final, and all members have held the key, stayed and kept their disks.
@@ -114,7 +96,6 @@ impl<'a> Case<'a> {
         let have_met = |at: Duration| {
             self.holds(favourite, rival.at.node, at) && self.holds(rival, favourite.at.node, at)
         };
-        let abstains = self.has_level(SIDES_LEVEL, favourite.at.began.min(rival.at.began));
         let mut own_min = 0;
         let mut rival_max = 0;
         let mut reached_in_time = 0;
@@ -122,7 +103,7 @@ impl<'a> Case<'a> {
             let rival_arrival = arrival(rival, node);
             let is_own = node == favourite.at.node
                 || node != rival.at.node && self.holds(favourite, node, rival_arrival);
-            let is_late = abstains && have_met(rival_arrival.min(arrival(favourite, node)));
+            let is_late = have_met(rival_arrival.min(arrival(favourite, node)));
             own_min += usize::from(is_own);
             rival_max += usize::from(!is_own && !is_late);
             reached_in_time += usize::from(

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 
-use crate::case::{Breach, Case, EVIDENCE_LEVEL, Ruling};
+use crate::case::{Breach, Case, Ruling};
 use crate::history::Change;
 use crate::keys::Write;
 use crate::names::{Limit, Rule};
@@ -95,15 +95,10 @@ impl<'a> Case<'a> {
     fn has_replaced(&self, reset: &'a Write, add: &'a Write) -> bool {
         let facts = self.subject.facts;
         let mut lives = self.earlier(&facts.renewals).chain(self.earlier(&facts.string.puts));
-        self.saw(add, reset.at)
-            && !lives.any(|life| self.may_expire(life, reset.at))
-            && !self.is_below(EVIDENCE_LEVEL, reset.at)
-            && !self.may_return(add, reset)
+        self.saw(add, reset.at) && !lives.any(|life| self.may_expire(life, reset.at)) && !self.may_return(add)
     }
 
     fn may_be_replaced(&self, slot: Slot<'a>, add: &'a Write) -> bool {
-        let is_old_level =
-            |reset: &Write| self.is_below(EVIDENCE_LEVEL, reset.at) || self.is_below(EVIDENCE_LEVEL, add.at);
         let is_of_removed = |reset: &Write| {
             self.cluster.nodes[reset.at.node].removals.first().is_some_and(|at| *at <= self.read.at.ended)
         };
@@ -115,20 +110,10 @@ impl<'a> Case<'a> {
         };
         let replaces = |reset: &Write| {
             self.may_see(add, reset.at)
-                || self.excuses(Limit::IncrementsBelow3, || is_old_level(reset))
                 || self.excuses(Limit::RemovedReset, || is_of_removed(reset) && is_folded(reset))
         };
         self.possible(&slot.register.puts).chain(self.removals(slot)).any(replaces)
             || self.may_have_ended_with_key(add, slot.kind.is_some())
-            || self.excuses(Limit::IncrementsBelow3, || self.may_join_expired_counter(add))
-    }
-
-    /// Below cluster level 3, a counter has one deadline. It also ends the later increments of a node that had not seen it.
-    fn may_join_expired_counter(&self, add: &'a Write) -> bool {
-        let facts = self.subject.facts;
-        let mut lives = self.possible(&facts.renewals).chain(self.possible(&facts.string.puts));
-        self.is_below(EVIDENCE_LEVEL, add.at)
-            && lives.any(|life| !self.saw(life, add.at) && self.may_expire(life, self.read.at))
     }
 
     /// Whether an increment is in a backup that was restored in a cluster which may have retired its origin.

@@ -5,7 +5,7 @@
 
 use bytes::Bytes;
 
-use crate::case::{Breach, Case, EVIDENCE_LEVEL, Ruling};
+use crate::case::{Breach, Case, Ruling};
 use crate::history::Change;
 use crate::keys::{Kind, Moment, Register, Write};
 use crate::names::{Limit, Rule};
@@ -158,7 +158,7 @@ impl<'a> Case<'a> {
                 || winner.is_observed && !self.saw(loser, winner.at) && self.is_taken_back(slot, winner);
             self.outranks(winner, loser).filter(|_| !is_void())
         };
-        rule.filter(|_| loser.change == Change::Delete || !self.may_come_back(loser, winner))
+        rule.filter(|_| loser.change == Change::Delete || !self.may_return(loser))
     }
 
     /// Whether a later command of the same operation has removed a put. Only the result of a transaction leaves its node.
@@ -218,13 +218,6 @@ impl<'a> Case<'a> {
                 .chain(self.earlier(&facts.evictions))
                 .any(|it| is_before(&it))
             || lives.any(|life| self.may_expire(life, write.at))
-    }
-
-    fn may_come_back(&self, value: &'a Write, successor: &'a Write) -> bool {
-        let is_rewrite =
-            |renewal: &Write| self.is_below(EVIDENCE_LEVEL, renewal.at) && !self.saw(successor, renewal.at);
-        self.may_return(value, successor)
-            || self.excuses(Limit::RenewalRewrites, || self.renewals_of(value).any(is_rewrite))
     }
 }
 

@@ -47,7 +47,7 @@ pub struct CellChecker {
 #[derive(Debug, Default)]
 struct KeyOperations {
     operations: Vec<CellOperation>,
-    /// Whether its numbers are ambiguous, or it was changed below cluster level 3.
+    /// Whether its numbers are ambiguous, or it has versions that are no cells.
     is_unjudged: bool,
     /// Whether a deadline may lie before or after the time at which its value is read.
     has_unclear_deadline: bool,

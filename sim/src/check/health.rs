@@ -19,8 +19,6 @@ pub(crate) struct MemberHealth {
     /// The digests of its policies and its placement rules.
     pub settings: [u64; 2],
     pub has_quarantine: bool,
-    /// Whether its cluster level has checkups.
-    pub has_checkups: bool,
 }
 
 /// The true state of a cluster.
@@ -55,7 +53,6 @@ impl ClusterHealth {
 
     /// The errors in the troubles of a node that has been in touch with all members for long enough.
     pub fn judge_connected(&self, me: &MemberHealth, troubles: &[Trouble]) -> Vec<String> {
-        let have_checkups = self.members.iter().all(|member| member.has_checkups);
         let mut errors = Vec::new();
         for member in &self.members {
             let id = &member.id;
@@ -65,10 +62,10 @@ impl ClusterHealth {
                 (false, true) => errors.push(format!("names other settings of {id}, which has the same")),
                 _ => {}
             }
-            if have_checkups && *id != me.id {
+            if *id != me.id {
                 errors.extend(judge_quarantine(member, troubles));
             }
-            if have_checkups && !self.has_frozen_clock {
+            if !self.has_frozen_clock {
                 let error = self.judge_clock(me, member, troubles);
                 errors.extend(error.map(|error| format!("{error} the clock of {id}")));
             }
@@ -151,7 +148,6 @@ mod tests {
             wall: *wall,
             settings: [0; 2],
             has_quarantine: false,
-            has_checkups: true,
         };
         let mut truth = ClusterHealth {
             members: ["a", "b", "c"].into_iter().zip(walls).map(member).collect(),

@@ -1,8 +1,8 @@
 //! DUR: a resync orphans a version only if a client may have deleted its own key later, or given it a deadline.
 //!
-//! Deletes that were garbage-collected below cluster level 3 have left no evidence. They excuse the versions before them.
+//! Deletes that an aged disk has garbage-collected have left no evidence. They excuse the versions before them.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::collections::BTreeMap;
 
 use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp, Version};
 use reknit::protocol::Message;
@@ -11,7 +11,7 @@ use reknit::protocol::conflict::history::misses_deletes_from;
 use super::promises::DUR;
 use super::{Dump, Finding};
 
-/// The deletes of a run, and the resyncs that lacked evidence.
+/// The deletes of a run.
 #[derive(Debug, Default)]
 pub(crate) struct OrphanChecker {
     /// The keys of deletes and deadlines whose timestamps are unknown, by operation.
@@ -20,10 +20,6 @@ pub(crate) struct OrphanChecker {
     latest: BTreeMap<Key, Stamp>,
     /// The latest timestamp that a node has collected without evidence.
     unrecorded: Stamp,
-    /// Nodes that have not asked for evidence in their current resync.
-    without_evidence: BTreeSet<String>,
-    /// Keys that a node has checked without evidence.
-    unweighed: BTreeSet<Key>,
 }
 
 impl OrphanChecker {
@@ -57,15 +53,9 @@ impl OrphanChecker {
     }
 
     /// A node sends a message.
-    pub(crate) fn sent(&mut self, node: &str, message: &Message) {
-        match message {
-            Message::GcWatermarksRequest(_) => drop(self.without_evidence.insert(node.to_owned())),
-            Message::EvidenceRequest(_) => drop(self.without_evidence.remove(node)),
-            Message::Evidence(part) => self.unrecorded = self.unrecorded.max(part.unrecorded),
-            Message::ResyncCheck(check) if self.without_evidence.contains(node) => {
-                self.unweighed.extend(check.held.iter().map(|held| held.key.clone()));
-            }
-            _ => {}
+    pub(crate) fn sent(&mut self, message: &Message) {
+        if let Message::Evidence(part) = message {
+            self.unrecorded = self.unrecorded.max(part.unrecorded);
         }
     }
 
@@ -73,7 +63,6 @@ impl OrphanChecker {
     pub(crate) fn judge_dump(&self, disk: &Dump) -> Vec<Finding> {
         let is_excused = |key: &Key, stamp: Stamp| {
             stamp <= self.unrecorded && self.unrecorded != Stamp::default()
-                || self.unweighed.contains(key)
                 || self.latest.get(key).is_some_and(|latest| stamp <= *latest)
                 || self.undated.values().any(|keys| keys.contains(key))
         };

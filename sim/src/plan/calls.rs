@@ -51,12 +51,6 @@ pub fn draw(seed: u64, scenario: &Scenario) -> Vec<Timed> {
         let at = draw.rng.between(Duration::from_millis(300), RUN_TIME);
         draw.redis(at);
     }
-    // Deletes below cluster level 3 leave no evidence. Once small bounds have retired its origin, an import may restore a deleted value.
-    let is_held = super::faults::is_held_below_cells(&scenario.timeline);
-    if is_held && scenario.config.stream_credit.is_some() {
-        draw.steps
-            .retain(|timed| !matches!(&timed.step, Step::Call { call, .. } if call.kind == CallKind::Import));
-    }
     draw.steps
 }
 

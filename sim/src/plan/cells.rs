@@ -39,11 +39,11 @@ impl KeyUse {
     const ALL: [KeyUse; 5] = [KeyUse::Limit, KeyUse::Renewed, KeyUse::Reset, KeyUse::Session, KeyUse::Mixed];
 }
 
-/// Draws these operations for half of the runs. Runs below cluster level 3 have none.
-pub(super) fn draw(seed: u64, scenario: &Scenario, faults: &[Timed]) -> Vec<Timed> {
+/// Draws these operations for half of the runs.
+pub(super) fn draw(seed: u64, scenario: &Scenario) -> Vec<Timed> {
     let mut rng = Draws::of(seed, "cells");
     let mut steps = Vec::new();
-    if !rng.chance(50) || super::faults::is_held_below_cells(faults) {
+    if !rng.chance(50) {
         return steps;
     }
     for usage in KeyUse::ALL {

@@ -95,7 +95,7 @@ pub fn draw(seed: u64, kinds: &Kinds, scenario: &Scenario, faults: &[Timed]) -> 
     }
     steps.extend(storm(seed, kinds, scenario));
     steps.extend(increments(seed, scenario));
-    steps.extend(super::cells::draw(seed, scenario, faults));
+    steps.extend(super::cells::draw(seed, scenario));
     steps.extend(returns(seed, scenario, faults));
     steps.sort_by_key(|timed| timed.at);
     steps

@@ -2,7 +2,6 @@
 
 use std::time::Duration;
 
-use reknit::model::ClusterLevel;
 use reknit_actor_sim::parts::faults::{ClockStep, DrawnStep, LinkStep, MachineStep};
 use reknit_actor_sim::parts::patterns::{Chance, Partitions, Timeline, Weather, cuts_between};
 
@@ -121,27 +120,19 @@ fn links(seed: u64, kinds: &Kinds, scenario: &Scenario, steps: &mut Steps) {
     }
 }
 
-/// Whether a node runs a release without increments on any key, and without evidence of deletes.
-pub(super) fn is_held_below_cells(steps: &[Timed]) -> bool {
-    steps.iter().filter_map(|timed| timed.step.held_level()).any(|level| level < ClusterLevel::THIRD)
-}
-
-/// All nodes begin as a release of an earlier cluster level. Each is upgraded, and some are rolled back in between.
+/// All nodes begin as the last release. Each is upgraded, and some are rolled back in between.
 fn upgrades(seed: u64, kinds: &Kinds, scenario: &Scenario, steps: &mut Steps) {
     if !kinds.has(FaultKind::Rolling) || !Draws::of(seed, "upgrades").chance(UPGRADE_PERCENT) {
         return;
     }
-    // The first level differs most from the latest.
-    let numbers = [1, 1].into_iter().chain(1..ClusterLevel::LATEST.number());
-    let level = *Draws::of(seed, "level").pick(&Vec::from_iter(numbers.filter_map(ClusterLevel::new)));
     for node in scenario.all_nodes() {
         let mut rng = Draws::of(seed, &format!("upgrade/{node}"));
-        steps.at(Duration::ZERO, Step::Hold(node.clone(), level));
+        steps.at(Duration::ZERO, Step::Downgrade(node.clone()));
         let mut at = rng.between(steps.calm(), RUN_TIME / 2);
         steps.at(at, Step::Upgrade(node.clone()));
         if rng.chance(33) {
             at += rng.log_between(ms(10), ms(15_000));
-            steps.at(at, Step::Hold(node.clone(), level));
+            steps.at(at, Step::Downgrade(node.clone()));
             steps.at(at + rng.log_between(ms(10), ms(15_000)), Step::Upgrade(node.clone()));
         }
     }

@@ -43,7 +43,7 @@ const FEATURES: [Feature; 23] = [
     ("join", |run| has(run, |step| matches!(step, Step::Join(_)))),
     ("departure", |run| has(run, |step| matches!(step, Step::Remove(_) | Step::Leave(_)))),
     ("read-only", |run| has(run, |step| matches!(step, Step::Mode { .. }))),
-    ("upgrade", |run| has(run, |step| matches!(step, Step::Downgrade(_) | Step::Hold(..)))),
+    ("upgrade", |run| has(run, |step| matches!(step, Step::Downgrade(_)))),
 ];
 
 /// The pairs of features that plans have had together. A feature also forms a pair with itself.

@@ -135,7 +135,7 @@ impl Fleet {
         let laggard = self.rng.chance(30).then(|| self.rng.pick(&self.ships).clone());
         if let Some(ship) = &laggard {
             for node in self.hubs.clone().iter().chain([ship]) {
-                self.say(&format!("downgrade {node} 9"));
+                self.say(&format!("downgrade {node}"));
             }
         }
         self.wait(120);

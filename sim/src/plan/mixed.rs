@@ -134,8 +134,7 @@ impl MixedStory {
 
     fn tell(&mut self, has_wrong_clock: bool, has_absence: bool) {
         if self.has("upgrade") {
-            let level = self.rng.number(7, u64::from(reknit::model::ClusterLevel::LATEST.number()) - 1);
-            self.steps.extend(self.nodes.iter().map(|node| format!("0s downgrade {node} {level}")));
+            self.steps.extend(self.nodes.iter().map(|node| format!("0s downgrade {node}")));
         }
         self.now = Duration::from_secs(if self.has_links { 80 } else { 12 });
         self.work();

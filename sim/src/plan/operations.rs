@@ -96,7 +96,11 @@ fn reuse_address(_: &mut Draws, run: &mut Scenario) {
         return;
     }
     run.later.push(copy.clone());
-    let restore = Step::Copy { from: first.clone(), to: vec![copy.clone()], are_acquainted: false };
+    let restore = Step::Copy {
+        from: crate::scenario::CopySource::Node(first.clone()),
+        to: vec![copy.clone()],
+        are_acquainted: false,
+    };
     append(run, SETTLED, [crash(&first), set(&copy, "advertise_address", &first), restore]);
     append(run, Duration::from_secs(40), [crash(&copy), Step::Restart(first)]);
 }

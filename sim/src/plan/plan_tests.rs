@@ -97,7 +97,7 @@ fn kind(step: &Step) -> Option<&'static str> {
         Step::Configure(..) => "configure",
         Step::Mode { .. } => "mode",
         Step::Upgrade(_) => "upgrade",
-        Step::Downgrade(_) | Step::Hold(..) => "downgrade",
+        Step::Downgrade(_) => "downgrade",
         Step::SetBandwidth(_) => "set bandwidth",
         Step::Restart(_) => "restart",
         Step::Pause(_) => "pause",

@@ -67,7 +67,7 @@ pub(super) fn queues_run(seed: u64) -> Scenario {
     let port = format!("{port}{}", if purges.is_some() { ", stream_credit: 100000" } else { "" });
     let mut story = QueueStory { rng, purges, steps: Vec::new(), millis: 0, pace };
     if story.rng.chance(10) {
-        story.steps.extend(NODES.map(|node| format!("0s downgrade {node} 8")));
+        story.steps.extend(NODES.map(|node| format!("0s downgrade {node}")));
     }
     story.millis = if links.starts_with("sites") { 30_000 } else { 10_000 };
     story.race();

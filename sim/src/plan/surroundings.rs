@@ -20,6 +20,7 @@ pub fn config(seed: u64) -> NodeConfig {
         disk_size: None,
         small_disk: None,
         turn_rows: None,
+        has_old_deletes: false,
         stream_credit: if rng.chance(50) { Some(*rng.pick(&[1, 400, 1_000, 4_000])) } else { None },
         probe_interval: ms(200),
         suspect_timeout: ms(1_000),

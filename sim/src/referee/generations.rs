@@ -1,6 +1,6 @@
 //! HIST and NO-ROWS: the past of a history stays what it was, and a delete ends it for good.
 
-use reknit::model::{ClusterLevel, Dot, DotSet, EditKind, Key, Version};
+use reknit::model::{Dot, DotSet, EditKind, Key, Version};
 use reknit::protocol::conflict::history;
 
 use super::forks::EditGraph;
@@ -51,26 +51,19 @@ impl Referee {
             );
             Some(Finding::of_key(HIST, key, text))
         };
-        self.keys.iter().filter(|_| self.deletes_leave_evidence()).filter_map(mix_of).collect()
+        self.keys.iter().filter_map(mix_of).collect()
     }
 
     /// A history whose heads at a node are all deletes from before `millis`.
     pub fn deleted_history(&self, node: usize, millis: u64) -> Option<Key> {
         let is_deleted = |ledger: &KeyLedger| {
             let row: Vec<&Version> = ledger.dots(node).iter().map(|dot| ledger.version(*dot)).collect();
-            let has_one_head = |graph: &EditGraph| graph.heads().len() == 1;
-            let frees_several = self.lowest_level >= Some(ClusterLevel::TENTH);
-            EditGraph::of(&row)
-                .is_some_and(|graph| graph.is_deleted() && (frees_several || has_one_head(&graph)))
+            EditGraph::of(&row).is_some_and(|graph| graph.is_deleted())
                 && row.iter().all(|version| version.stamp.millis < millis)
         };
         let mut histories = self.keys.iter().filter(|(key, _)| self.policies.of(key).is_history());
-        let (key, _) = histories.find(|(_, ledger)| self.deletes_leave_evidence() && is_deleted(ledger))?;
+        let (key, _) = histories.find(|(_, ledger)| is_deleted(ledger))?;
         Some(key.clone())
-    }
-
-    fn deletes_leave_evidence(&self) -> bool {
-        self.lowest_level >= Some(ClusterLevel::NINTH)
     }
 }
 

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Causality, Dot, Stamp, Version};
+use reknit::model::{Dot, Stamp, Version};
 
 #[derive(Debug, Default)]
 pub(super) struct KeyLedger {
@@ -83,12 +83,7 @@ impl KeyLedger {
 
     /// Whether a node holds a version or one that can have replaced it, or may have removed such a one.
     pub fn accounts_for(&self, node: usize, dot: Dot) -> bool {
-        // Below cluster level 3, a write also replaces concurrent increments that are later.
-        let stamp = if let Causality::Counter(_) = self.version(dot).causality {
-            Stamp::default()
-        } else {
-            self.version(dot).stamp
-        };
+        let stamp = self.version(dot).stamp;
         let is_later = |held: &Dot| self.disks[&node].has_sound(*held) && self.version(*held).stamp >= stamp;
         self.removed >= Some(stamp) || self.dots(node).iter().any(is_later)
     }

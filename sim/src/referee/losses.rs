@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Causality, ClusterLevel, Dot, Key, Lifetime, Request, Version, WallTime};
+use reknit::model::{Causality, Dot, Key, Lifetime, Request, Version, WallTime};
 use reknit::protocol::conflict::view;
 
 use super::collections::{element_end, evicted_until, is_eviction, is_renewed_past, names_deadline};
@@ -111,15 +111,13 @@ impl Referee {
         }
     }
 
-    /// A node ends all elements before a time. Below level 10, a cluster has no other way to evict them.
+    /// A node ends all elements before a time.
     fn note_ended(&mut self, node: usize, owner: &Key, end: u64) {
-        if self.processes[&node].level >= Some(ClusterLevel::TENTH) {
-            let latest = |(key, ledger): (&Key, &KeyLedger)| {
-                Some((key.clone(), ledger.dots(node).iter().map(|dot| ledger.version(*dot).stamp).max()?))
-            };
-            let seen = self.ledgers_of(owner).filter_map(latest).collect();
-            self.losses.ended.insert((owner.clone(), end), seen);
-        }
+        let latest = |(key, ledger): (&Key, &KeyLedger)| {
+            Some((key.clone(), ledger.dots(node).iter().map(|dot| ledger.version(*dot).stamp).max()?))
+        };
+        let seen = self.ledgers_of(owner).filter_map(latest).collect();
+        self.losses.ended.insert((owner.clone(), end), seen);
     }
 
     /// A turn has changed these rows. No eviction may hide an element that its node had not seen.

@@ -1,6 +1,6 @@
 //! HIST: the author of a branch notes its side when the rival arrives. The model of views counts these notes.
 
-use reknit::model::{Causality, ClusterLevel, Dot, Key, Version};
+use reknit::model::{Causality, Dot, Key, Version};
 
 use super::forks::EditGraph;
 use super::state::Referee;
@@ -32,12 +32,7 @@ impl Referee {
             after.dots().filter(|dot| after.includes(*own, *dot) && !after.includes(rival, *dot)).collect();
         let has_note = held.iter().any(|version| version.side_note().is_some() && is_author(version.dot));
         let is_intact = ledger.upset_at == 0 && !self.replaced_at.contains_key(&node);
-        if branch.iter().copied().all(is_author)
-            && !has_note
-            && is_intact
-            && self.counts_votes
-            && process.level >= Some(ClusterLevel::NINTH)
-        {
+        if branch.iter().copied().all(is_author) && !has_note && is_intact && self.counts_votes {
             process.owed_sides.push((key.clone(), branch));
         }
     }

@@ -44,16 +44,10 @@ pub(crate) struct Referee {
     pub(super) upset_at: u64,
     /// The number of each node.
     pub numbers: BTreeMap<NodeId, usize>,
-    /// The lowest cluster level at which a node has stored a row.
-    pub(super) lowest_level: Option<ClusterLevel>,
-    /// The last moment at which a node has stored a row at a level without marks.
-    pub(super) unmarked_at: u64,
-    /// The same for a level at which equal values do not share their votes.
+    /// The last moment at which a node has stored a row at a level at which equal values do not share their votes.
     pub(super) without_value_votes_at: u64,
     /// The highest cluster level at which a node has written a vote result.
     pub(super) highest_level: Option<ClusterLevel>,
-    /// By node, the last moment at which it started at a level that stores no ballots.
-    pub(super) forgot_ballots_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which it got a handshake.
     pub(super) greeted_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which its disk was replaced.
@@ -167,9 +161,6 @@ impl Referee {
         let before = self.processes.remove(&node);
         if before.as_ref().is_none_or(|before| before.rules != rules) {
             self.upset();
-        }
-        if before.as_ref().is_some_and(|before| before.level < Some(ClusterLevel::FOURTH)) {
-            self.forgot_ballots_at.insert(node, self.moment);
         }
         self.found(node, disk);
         let is_copy = before.and_then(|before| before.is_copy).filter(|_| !disk.seen.is_empty());

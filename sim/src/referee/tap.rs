@@ -257,10 +257,6 @@ impl TurnTap {
             process.level = level_of(disk);
         }
         let level = process.level.filter(|_| !changed.is_empty());
-        referee.lowest_level = referee.lowest_level.into_iter().chain(level).min();
-        if level.is_some_and(|level| level < ClusterLevel::TENTH) {
-            referee.unmarked_at = referee.moment;
-        }
         if level.is_some_and(|level| level < ClusterLevel::ELEVENTH) {
             referee.without_value_votes_at = referee.moment;
         }

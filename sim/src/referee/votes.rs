@@ -50,9 +50,7 @@ impl Referee {
             if is_direct || disk.first.contains_key(&version.stamp) {
                 continue;
             }
-            let announced = process
-                .filter(|it| it.level >= Some(ClusterLevel::TENTH))
-                .and_then(|it| it.announced.get(&it.rules.partition_of(key.as_bytes())));
+            let announced = process.and_then(|it| it.announced.get(&it.rules.partition_of(key.as_bytes())));
             let rivals =
                 ledger.versions.values().map(|it| &it.version).filter(|it| it.stamp == version.stamp);
             let rivals =
@@ -69,9 +67,8 @@ impl Referee {
         result: &Version,
         [before, after]: [&KnownMembers; 2],
     ) {
-        let has_marks = self.highest_level >= Some(ClusterLevel::TENTH);
         // A mark precedes its poll, so it may be wrong. If it is right, it counts as judged.
-        let is_mark = result.votes == 1 && has_marks;
+        let is_mark = result.votes == 1;
         let Some(ledger) = self.keys.get(key) else { return };
         let Some(mut ballots) = self.ballots_at(ledger, result.stamp) else { return };
         let Some(since) = ballots.values.iter().map(|known| known.born).min() else { return };
@@ -82,8 +79,7 @@ impl Referee {
         for id in before.all.union(&after.all) {
             let voter = self.numbers.get(id).copied().filter(|voter| {
                 let emptied_at = ledger.disks.get(voter).map(|disk| &disk.emptied_at);
-                emptied_at.max(self.replaced_at.get(voter)).max(self.forgot_ballots_at.get(voter))
-                    < Some(&since)
+                emptied_at.max(self.replaced_at.get(voter)) < Some(&since)
             });
             let vote = voter.map_or(Some(MemberVote::Unknown), |voter| self.vote_of(ledger, voter, &ballots));
             ballots.votes.extend(match vote {
@@ -118,7 +114,7 @@ impl Referee {
             let is_plain =
                 |it: &Version| it.stamp == held.stamp && !it.tombstone && it.causality == Causality::None;
             let Some(mut ballots) = self.ballots_at(ledger, held.stamp) else { continue };
-            if held.tombstone && self.lowest_level >= Some(ClusterLevel::TENTH) && self.counts_votes {
+            if held.tombstone && self.counts_votes {
                 let is_undisturbed =
                     rivals.iter().all(|known| known.born > self.upset_at.max(ledger.upset_at));
                 let fault = rival_of_marker(ledger, held, &voters).filter(|_| is_undisturbed);
@@ -164,11 +160,7 @@ impl Referee {
         let (disk, stamp) = (ledger.disks.get(&node)?, ballots.values().next()?.stamp);
         let first = *disk.first.get(&stamp)?;
         match disk.copied.get(&stamp) {
-            Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => {
-                // Rivals that have met before the level rose leave no mark, so a copy cannot tell that it came late.
-                let may_lack_mark = ballots.values.iter().all(|known| known.born <= self.unmarked_at);
-                may_lack_mark.then_some(MemberVote::MaybeFor(first))
-            }
+            Some(announced) if ballots.values().all(|rival| announced.contains(&rival.dot)) => None,
             _ => Some(MemberVote::For(first)),
         }
     }

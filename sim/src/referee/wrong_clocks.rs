@@ -2,7 +2,7 @@
 //!
 //! An increment or a condition there must rest on the living value. Otherwise, one wrong clock removes it from all nodes.
 
-use reknit::model::{ClusterLevel, Condition, Key, PartitionId, Request, Version};
+use reknit::model::{Condition, Key, PartitionId, Request, Version};
 use reknit::protocol::conflict::view;
 
 use super::loss_notes::CLOCK_ERROR_MAX;
@@ -23,8 +23,7 @@ impl Referee {
 
     fn mistimed_write(&self, node: usize, owner: &Key, key: &Key, row: &[Version]) -> Option<Finding> {
         let process = &self.processes[&node];
-        let knows_clocks =
-            process.level >= Some(ClusterLevel::TENTH) && process.told.contains_key(&PartitionId::UNPLACED);
+        let knows_clocks = process.told.contains_key(&PartitionId::UNPLACED);
         let now = self.losses.true_time;
         let held = self.held_value(node, key)?;
         if !knows_clocks || held.end <= now.after(CLOCK_ERROR_MAX).0 || held.end > process.clock.0.0 {

@@ -204,7 +204,14 @@ pub const FIELDS: &[Field] = &[
         "whether a node keeps its former policies and placement rules until all members have the new ones, as real nodes do by default",
     ),
     field("config", "read_only", "true", "false", "whether nodes refuse the writes of clients"),
-    field("config", "max_cluster_level", "5", "latest", "the highest level until the faults end"),
+    field(
+        "config",
+        "old_deletes",
+        "true",
+        "false",
+        "collected deletes leave no evidence, as in data from below cluster level 3",
+    ),
+    field("config", "max_cluster_level", "10", "latest", "the highest level until the faults end"),
     field(
         "config",
         "max_ready_wait",

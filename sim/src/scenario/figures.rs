@@ -37,8 +37,7 @@ pub fn show_bandwidth(bandwidth: Option<u64>) -> String {
 /// The text is not valid; the message says what was expected.
 pub fn buggify(text: &str) -> Result<Vec<RareBehavior>, String> {
     let rare = |word: &str| {
-        let known =
-            RareBehavior::NAMES.iter().find(|(name, _)| *name == word);
+        let known = RareBehavior::NAMES.iter().find(|(name, _)| *name == word);
         let names = RareBehavior::NAMES.iter().map(|(name, _)| *name);
         known
             .map(|(_, rare)| *rare)

@@ -26,11 +26,11 @@ pub mod write;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Lifetime, MemberState, Policies};
+use reknit::model::{Lifetime, MemberState, Policies};
 use reknit::node::buggify::RareBehavior;
 use reknit::node::settings::CollisionRule;
 
-pub use placement::PlacementStep;
+pub use placement::{CopySource, PlacementStep};
 pub use points::Point;
 pub use process::ProcessStep;
 pub use reknit_actor_sim::parts::clocks::ClockModel;
@@ -112,6 +112,8 @@ pub struct NodeConfig {
     pub disk_size: Option<u32>,
     /// `turn_rows`: the budget of a turn. The smaller it is, the longer each row takes.
     pub turn_rows: Option<u32>,
+    /// `old_deletes`: garbage collection leaves no evidence.
+    pub has_old_deletes: bool,
     /// `small_disk`: the only node whose disk has that size.
     pub small_disk: Option<String>,
     /// `buggify`, such as `hold-push drop-pull`: rare behavior that nodes show in a quarter of the cases
@@ -312,7 +314,7 @@ pub enum Step {
     StopWorkload,
     /// `upgrade N`: N runs this release from now on.
     Upgrade(String),
-    /// `downgrade N`: N runs a release that knows only the first cluster level from now on.
+    /// `downgrade N`: N runs the last release from now on.
     Downgrade(String),
     /// `list N PREFIX` and the other calls of the store of N.
     Call {
@@ -335,7 +337,7 @@ pub enum Step {
     /// `copy A X Y [acquainted]`: restores a backup of A as a second cluster on the same network.
     Copy {
         /// The node whose backup is restored.
-        from: String,
+        from: CopySource,
         /// The nodes of the second cluster.
         to: Vec<String>,
         /// Whether their member tables already contain each other.
@@ -350,8 +352,6 @@ pub enum Step {
     },
     /// `drop`, `delay`, `duplicate`, `set late`, `slow-disk` and `wait`.
     Shared(SharedStep),
-    /// `downgrade N LEVEL`: N runs a release that knows no higher cluster level from now on.
-    Hold(String, ClusterLevel),
     /// `stop`, `reload`, `snapshot`, and `configure` of other settings than timers.
     Process(String, ProcessStep),
 }
@@ -381,15 +381,6 @@ impl Step {
         )
     }
 
-    /// The cluster level at which this step holds a node.
-    pub(crate) fn held_level(&self) -> Option<ClusterLevel> {
-        match self {
-            Step::Downgrade(_) => Some(ClusterLevel::FIRST),
-            Step::Hold(_, level) => Some(*level),
-            _ => None,
-        }
-    }
-
     /// All node names in this step.
     pub(crate) fn nodes_mut(&mut self) -> Vec<&mut String> {
         match self {
@@ -406,7 +397,6 @@ impl Step {
             | Step::Backup(node)
             | Step::Upgrade(node)
             | Step::Downgrade(node)
-            | Step::Hold(node, _)
             | Step::Mode { node, .. }
             | Step::Restore(node)
             | Step::Join(node)
@@ -428,7 +418,8 @@ impl Step {
             Step::Placement(step) => step.node_mut().into_iter().collect(),
             Step::Shared(step) => step.nodes_mut(),
             Step::ImportSparse { node, .. } => vec![node],
-            Step::Copy { from, to, .. } => std::iter::once(from).chain(to).collect(),
+            Step::Copy { from: CopySource::Node(from), to, .. } => std::iter::once(from).chain(to).collect(),
+            Step::Copy { from: CopySource::Recorded(_), to, .. } => to.iter_mut().collect(),
             Step::Partition(sides) => sides.iter_mut().flatten().collect(),
             Step::Expect(expectation) => expectation.nodes_mut(),
             Step::Heal

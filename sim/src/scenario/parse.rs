@@ -398,6 +398,13 @@ impl SourceText<'_> {
                     config.turn_rows = Some(self.figure(value, rows)?);
                     continue;
                 }
+                "old_deletes" => {
+                    let switch = |text: &str| {
+                        text.parse().map_err(|_| format!("found '{text}', expected true or false"))
+                    };
+                    config.has_old_deletes = self.figure(value, switch)?;
+                    continue;
+                }
                 "small_disk" => {
                     config.small_disk = Some(self.text(value)?.to_owned());
                     continue;

@@ -97,13 +97,35 @@ pub(super) fn read_import(line: &mut LineReader<'_>) -> Result<Vec<Step>, Syntax
     Ok(vec![Step::ImportSparse { node, prefix, count }])
 }
 
+/// The backup from which a second cluster starts.
+#[derive(Clone, PartialEq, Eq, Debug)]
+pub enum CopySource {
+    /// That of a node of the run.
+    Node(String),
+    /// The one that an earlier release has recorded in this format.
+    Recorded(u16),
+}
+
+pub(super) fn read_recorded(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
+    let formats = 2..=reknit::model::ClusterLevel::LATEST.number() + 1;
+    let format = line.figure("a format", |text| {
+        let format = text.parse().ok().filter(|format| formats.contains(format));
+        format.ok_or_else(|| format!("'{text}' is not a format from 2 to {}", formats.end()))
+    })?;
+    let mut to = vec![line.node()?];
+    while line.peek().is_some() {
+        to.push(line.node()?);
+    }
+    Ok(vec![Step::Copy { from: CopySource::Recorded(format), to, are_acquainted: false }])
+}
+
 pub(super) fn read_copy(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
     let (from, mut to) = (line.node()?, vec![line.node()?]);
     while line.peek().is_some_and(|word| !word.is("acquainted")) {
         to.push(line.node()?);
     }
     let are_acquainted = line.peek().is_some() && line.take_word("acquainted").is_ok();
-    Ok(vec![Step::Copy { from, to, are_acquainted }])
+    Ok(vec![Step::Copy { from: CopySource::Node(from), to, are_acquainted }])
 }
 
 #[cfg(test)]

@@ -110,7 +110,9 @@ impl PowerStates {
                 self.need(node, &[On, Paused, Off, Left], "it cannot take requests")
             }
             Step::Copy { from, to, .. } => {
-                self.need(from, &[On, Paused, Off, Left], "its disk cannot be copied")?;
+                if let super::CopySource::Node(from) = from {
+                    self.need(from, &[On, Paused, Off, Left], "its disk cannot be copied")?;
+                }
                 let mut after = self.clone();
                 to.iter().try_for_each(|node| after.turn(node, &[Later], On, "it cannot begin as a copy"))?;
                 *self = after;
@@ -138,7 +140,6 @@ impl PowerStates {
             | Step::Configure(..)
             | Step::Upgrade(_)
             | Step::Downgrade(_)
-            | Step::Hold(..)
             | Step::Mode { .. }
             | Step::Shared(_)
             | Step::StopWorkload => Ok(()),

@@ -72,9 +72,7 @@ fn shape(of: &str, name: &str, example: &str) -> Value {
 }
 
 fn step() -> Value {
-    let words = alternatives(
-        VERBS.iter().map(|verb| verb.word),
-    );
+    let words = alternatives(VERBS.iter().map(|verb| verb.word));
     let examples = VERBS.iter().flat_map(|verb| verb.examples).map(|example| format!("5s  {example}"));
     let forms = VERBS.iter().map(|verb| format!("{}: {}", verb.forms.join(" | "), verb.meaning));
     let options = OPTIONS.iter().map(|(option, meaning)| format!("{option}: {meaning}"));

@@ -10,7 +10,7 @@ use super::expectations::read_expectation;
 use super::faults::step_of;
 use super::lexer::{LineReader, SyntaxError};
 use super::operands::{read_delete, read_get_step, read_put};
-use super::placement::{read_capacity, read_copy, read_import, read_label, read_place};
+use super::placement::{read_capacity, read_copy, read_import, read_label, read_place, read_recorded};
 use super::process::{read_configure, read_stop};
 use super::{Boundary, Expectation, ProcessStep, Step};
 
@@ -230,20 +230,22 @@ const OWN_VERBS: &[Verb] = &[
     },
     Verb {
         word: "downgrade",
-        forms: &["downgrade N [LEVEL]"],
-        meaning: "lets N run a release that knows the cluster levels up to LEVEL, by default 1, and restarts N if it runs. \
-                  A node that has stored a higher level keeps it. When the faults end, all nodes are upgraded",
-        examples: &["downgrade b", "downgrade b 5"],
+        forms: &["downgrade N [10]"],
+        meaning: "lets N run the last release, whose cluster level is 10, and restarts N if it runs. A node that has stored a \
+                  higher level keeps it. When the faults end, all nodes are upgraded",
+        examples: &["downgrade b"],
         read: |_, line| {
             let node = line.node()?;
-            if line.peek().is_none() {
-                return Ok(vec![Step::Downgrade(node)]);
+            if line.peek().is_some() {
+                line.figure("a cluster level", |text| match text.parse().ok().and_then(ClusterLevel::new) {
+                    Some(ClusterLevel::OLDEST) => Ok(()),
+                    _ => Err(format!(
+                        "the last release has level {}, and no earlier one can run",
+                        ClusterLevel::OLDEST
+                    )),
+                })?;
             }
-            let level = line.figure("a cluster level", |text| {
-                let level = text.parse().ok().and_then(ClusterLevel::new);
-                level.ok_or_else(|| format!("a cluster level is a number from 1 to {}", ClusterLevel::LATEST))
-            })?;
-            Ok(vec![Step::Hold(node, level)])
+            Ok(vec![Step::Downgrade(node)])
         },
     },
     Verb {
@@ -309,6 +311,13 @@ const OWN_VERBS: &[Verb] = &[
                   end. With `acquainted`, their member tables already contain each other",
         examples: &["copy a d"],
         read: |_, line| read_copy(line),
+    },
+    Verb {
+        word: "open-recorded",
+        forms: &["open-recorded FORMAT X [Y …]"],
+        meaning: "like `copy`, with the backup that an earlier release has recorded in tests/golden/format-FORMAT/alone",
+        examples: &["open-recorded 3 d"],
+        read: |_, line| read_recorded(line),
     },
     Verb {
         word: "stop",
@@ -380,9 +389,7 @@ pub const CHECKS: &[Check] = &[
 /// The line is no step; the error names the position and what was expected.
 pub fn read_step(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
     let word = line.take("a verb")?;
-    let verb = VERBS
-        .iter()
-        .find(|verb| word.is(verb.word));
+    let verb = VERBS.iter().find(|verb| word.is(verb.word));
     if verb.is_none() && CHECKS.iter().any(|check| word.is(check.word) && check.word != "replicas") {
         return Err(word.error(format!("'{0}' is a check; as a step, write 'expect {0} …'", word.text)));
     }

@@ -68,6 +68,7 @@ fn config(config: &NodeConfig) -> String {
         set += &format!("    collision: {}\n", rule.word());
     }
     set.extend(config.disk_size.map(|size| format!("    disk_size: {size}\n")));
+    set.extend(config.has_old_deletes.then(|| "    old_deletes: true\n".to_owned()));
     set.extend(config.turn_rows.map(|rows| format!("    turn_rows: {rows}\n")));
     set.extend(config.small_disk.as_ref().map(|node| format!("    small_disk: {node}\n")));
     if let Some(credit) = config.stream_credit {
@@ -254,12 +255,14 @@ impl fmt::Display for Step {
             }
             Step::Upgrade(node) => write!(f, "upgrade {node}"),
             Step::Downgrade(node) => write!(f, "downgrade {node}"),
-            Step::Hold(node, level) => write!(f, "downgrade {node} {level}"),
             Step::Placement(step) => step.fmt(f),
             Step::ImportSparse { node, prefix, count } => {
                 write!(f, "import-sparse {node} {} {count}", show_key(prefix))
             }
-            Step::Copy { from, to, are_acquainted } => {
+            Step::Copy { from: super::CopySource::Recorded(format), to, .. } => {
+                write!(f, "open-recorded {format} {}", to.join(" "))
+            }
+            Step::Copy { from: super::CopySource::Node(from), to, are_acquainted } => {
                 write!(f, "copy {from} {}{}", to.join(" "), if *are_acquainted { " acquainted" } else { "" })
             }
             Step::Backup(node) => write!(f, "backup {node}"),

@@ -92,7 +92,6 @@ fn step() -> impl Strategy<Value = Step> {
         Step::Backup,
         Step::Upgrade,
         Step::Downgrade,
-        |node| Step::Hold(node, reknit::model::ClusterLevel::FIFTH),
         Step::Restore,
         Step::Join,
         Step::Leave,

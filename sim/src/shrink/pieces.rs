@@ -110,7 +110,6 @@ impl Kind {
             | Step::Remove(_)
             | Step::Upgrade(_)
             | Step::Downgrade(_)
-            | Step::Hold(..)
             | Step::Mode { .. } => Some(Kind::Members),
         }
     }
@@ -174,7 +173,6 @@ pub fn faults(scenario: &Scenario) -> Vec<Vec<usize>> {
             | Step::Copy { .. }
             | Step::Upgrade(_)
             | Step::Downgrade(_)
-            | Step::Hold(..)
             | Step::Mode { .. }
             | Step::Join(_)
             | Step::Leave(_)

@@ -240,11 +240,11 @@ fn a_timestamp_must_not_be_far_ahead_of_its_nodes_clock() {
 
 #[test]
 fn a_level_that_rises_past_a_member_or_rises_twice_is_detected() {
-    let violations = |held: u16, rises: &[u16]| {
+    let violations = |second: fn(String) -> Step, rises: &[u16]| {
         let mut scenario = scenario();
         let step = |secs, step| Timed { at: Duration::from_secs(secs), step };
-        let hold = Step::Hold("b".into(), reknit::model::ClusterLevel::new(held).unwrap());
-        scenario.timeline = vec![step(0, Step::Downgrade("b".into())), step(1, hold), step(3, Step::Heal)];
+        scenario.timeline =
+            vec![step(0, Step::Downgrade("b".into())), step(1, second("b".into())), step(3, Step::Heal)];
         violations(&scenario, |harness, at, order| {
             if matches!(order, Order::Until(until) if *until == Duration::from_secs(3)) {
                 log(harness, at, "member-joined", "b at b:7000");
@@ -256,10 +256,9 @@ fn a_level_that_rises_past_a_member_or_rises_twice_is_detected() {
         })
     };
 
-    assert_eq!(violations(5, &[2, 5]), [""; 0]);
-    assert_eq!(violations(1, &[2]), ["LEVEL"]);
-    assert_eq!(violations(5, &[5, 6]), ["LEVEL"]);
-    assert_eq!(violations(5, &[2, 2]), ["LEVEL"]);
+    assert_eq!(violations(Step::Upgrade, &[11]), [""; 0]);
+    assert_eq!(violations(Step::Downgrade, &[11]), ["LEVEL"]);
+    assert_eq!(violations(Step::Upgrade, &[11, 11]), ["LEVEL"]);
 }
 
 #[test]

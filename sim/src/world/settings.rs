@@ -29,6 +29,7 @@ const SMALL_BOUNDS: Bounds = Bounds {
     origins: 4,
     // With fewer, members would vote again about old timestamp collisions.
     retired_origins: 64,
+    keeps_evidence: true,
 };
 
 /// The settings of all nodes, in the order of [`Scenario::all_nodes`].
@@ -65,6 +66,7 @@ pub fn settings(scenario: &Scenario) -> Vec<Settings> {
             settings.stream_credit = credit;
             settings.bounds = small_bounds(scenario);
         }
+        settings.bounds.keeps_evidence = !scenario.config.has_old_deletes;
         if let Some(window) = scenario.config.bootstrap_window {
             settings.bootstrap_window = window;
         }

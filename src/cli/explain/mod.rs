@@ -233,8 +233,7 @@ impl<'a> Hearing<'a> {
             let excerpt = excerpt.unwrap_or_default();
             json!({ "member": id, "holds": kind(&version), "place": place, "version": version, "author": author, "excerpt": excerpt })
         };
-        let mut rows =
-            Vec::from_iter(versions.into_iter().enumerate().map(row));
+        let mut rows = Vec::from_iter(versions.into_iter().enumerate().map(row));
         if witness.has_open_poll {
             rows[0]["open_poll"] = true.into();
         }

@@ -122,7 +122,8 @@ impl ImportArguments {
         head: &[u8],
     ) -> Result<(), CliFailure> {
         let text = ProgressLine::new(head.chain(source));
-        let mut records = ImportRecords::new(text, self.format, self.encoding).map_err(|error| self.refused(error))?;
+        let mut records =
+            ImportRecords::new(text, self.format, self.encoding).map_err(|error| self.refused(error))?;
         let mut rest =
             records.by_ref().enumerate().filter(|(number, read)| !self.skips(*number, read)).peekable();
         let is_export = |read: &Result<ImportRecord, _>| {

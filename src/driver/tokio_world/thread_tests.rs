@@ -31,7 +31,7 @@ fn put(key: &str, ack: Ack) -> Request {
 fn failing_node(good: usize) -> Node<FailingDisk> {
     let mut settings = Settings::new(id("a"), Address::new("127.0.0.1:8080").unwrap(), Vec::new());
     // A higher level would be one more write.
-    settings.level_max = crate::model::ClusterLevel::FIRST;
+    settings.level_max = crate::model::ClusterLevel::OLDEST;
     let disk = FailingDisk { disk: Memory::default(), good };
     Node::open(disk, settings, [1; 32], SystemClock::start().now()).unwrap()
 }

@@ -160,10 +160,10 @@ impl<S: Storage> Node<S> {
 
     /// Merges the tombstone of an element's former versions into its row, unless that would change nothing.
     fn remove_former(&mut self, key: Key, former: &[Version]) -> Result<Option<Dot>, StorageError> {
-        let (level, cx) = (self.cluster_level(), &mut self.cx);
+        let cx = &mut self.cx;
         let (record, joined) = (rows::record(&cx.store, &key)?, cx.membership.me().joined);
         // A dot that is issued has to be stored.
-        let draft = cx.replica.late_tombstone(level, cx.now, former[0].dot, &key, former, joined);
+        let draft = cx.replica.late_tombstone(cx.now, former[0].dot, &key, former, joined);
         let meaning = |versions: &[Version]| (Element::of_row(&key, versions), Element::is_dropped(versions));
         if meaning(record.versions())
             == meaning(&cell::merge(cx.replica.policy(&key), record.versions(), &[draft]))
@@ -171,8 +171,7 @@ impl<S: Storage> Node<S> {
             return Ok(None);
         }
         let dot = cx.replica.next_dot(&mut cx.rng);
-        let entry =
-            Entry { version: cx.replica.late_tombstone(level, cx.now, dot, &key, former, joined), key };
+        let entry = Entry { version: cx.replica.late_tombstone(cx.now, dot, &key, former, joined), key };
         cx.replica.merge(cx.now, &mut cx.store, &entry)?;
         self.replication.push(entry);
         Ok(Some(dot))
@@ -207,6 +206,6 @@ impl<S: Storage> Node<S> {
         let sight = self.collection_sight(&owner, &rows::head(&self.cx.store, &owner)?)?;
         let was_shown = sight != super::CollectionSight::Absent;
         self.clear_collection(head)?;
-        Ok(HeadDeletion { was_shown, has_more: false }.into())
+        Ok(HeadDeletion { was_shown }.into())
     }
 }

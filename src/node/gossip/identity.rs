@@ -3,7 +3,7 @@
 use std::ops::Bound::Unbounded;
 
 use crate::model::placement::ZONE;
-use crate::model::{ClusterLevel, Member, MemberPlacement, MemberState, Now, QuorumState, Stamp};
+use crate::model::{Member, MemberPlacement, MemberState, Now, QuorumState, Stamp};
 use crate::node::{Level, Node, Settings};
 use crate::protocol::membership::OLD_NAMES_MAX;
 use crate::protocol::outbox::Outbox;
@@ -11,25 +11,7 @@ use crate::storage::format::Format;
 use crate::storage::rows::Identity;
 use crate::storage::rows::age::{self, AuthorAge};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
-use crate::storage::{Batch, Storage, StorageError, Table, format, rows};
-
-/// The format of a disk. An empty one begins at a level with every kind of write, which the last release can join, too.
-pub(in crate::node) fn first_format(
-    store: &impl Storage,
-    settings: &Settings,
-) -> Result<Format, StorageError> {
-    if settings.is_partition || format::is_named(store)? {
-        return format::of(store);
-    }
-    // Format 2 has no row that names it.
-    let is_empty = rows::identity(store)?.is_none() && rows::dot_set(store, Table::Seen)?.is_empty();
-    let is_empty = is_empty && crate::storage::partition::stored_partitions(store)?.is_empty();
-    Ok(if is_empty {
-        Format::of(ClusterLevel::OF_EMPTY_DISK.min(settings.level_max))
-    } else {
-        Format::SECOND
-    })
-}
+use crate::storage::{Batch, Storage, StorageError, format, rows};
 
 /// Increases the stored boot count. It must be durable before the node sends anything.
 pub(in crate::node) fn start_run(
@@ -72,7 +54,7 @@ pub(in crate::node) fn start_run(
     if rows::identity(store)?.is_none_or(|found| found.id != identity.id) && identity.joined == now.wall {
         age::put(&mut batch, AuthorAge { first_start: now.wall, after: None, has_left: false });
     }
-    if settings.level_max < format.level() {
+    if !settings.is_partition && settings.level_max < format.level() {
         let (level, held) = (format.level(), settings.level_max);
         let text = format!(
             "`max_cluster_level` is {held}, but this node has reached level {level}, and a level never falls"

@@ -1,6 +1,6 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
-use crate::model::{ClusterLevel, Feature, Key, Member, NodeId, Now, Refusal, Request};
+use crate::model::{ClusterLevel, Member, NodeId, Now};
 use crate::node::{Level, Node};
 use crate::protocol::Message;
 use crate::storage::format::{self, Format};
@@ -12,33 +12,12 @@ impl<S: Storage> Node<S> {
         self.handshakes.level()
     }
 
-    /// Refuses a request with a key that some members cannot decode, or whose policy they lack.
-    pub(crate) fn refuses_keys(&self, request: &Request) -> Option<Refusal> {
-        self.refuses_for_level(request).or_else(|| self.refuses_for_rules(request))
-    }
-
-    fn refuses_for_level(&self, request: &Request) -> Option<Refusal> {
-        let level = self.cluster_level();
-        if !level.has(Feature::Collections) && request.keys().any(|key| key.row_part().is_some()) {
-            let text =
-                format!("a collection needs cluster level 7, but the level is {level}; see `reknit status`");
-            return Some(Refusal::Policy(text.into()));
-        }
-        (!level.has(Feature::MarkedKeys) && request.keys().any(Key::is_marked)).then(|| {
-            let what = "a key that is no plain path, or belongs to another database than 0,";
-            let text = format!("{what} needs cluster level 3, but the level is {level}; see `reknit status`");
-            Refusal::Policy(text.into())
-        })
-    }
-
     /// Brings a partition's replica to the level of the node which holds it.
-    pub(crate) fn follow_level(&mut self, now: Now, level: ClusterLevel) -> Result<(), StorageError> {
-        if level.has(Feature::SharedUpkeep) {
-            self.sync.await_differences();
-        }
-        if level == self.cluster_level() {
-            return Ok(());
-        }
+    pub(in crate::node) fn follow_level(
+        &mut self,
+        now: Now,
+        level: ClusterLevel,
+    ) -> Result<(), StorageError> {
         self.cx.now = now;
         self.handshakes.raise_level(&mut self.cx, level);
         self.testify();

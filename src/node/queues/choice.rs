@@ -6,7 +6,6 @@ use crate::model::ranking::{Burden, Contender, ranked};
 use crate::model::{KeeperStatus, Member, MemberState, Mode, NodeId, Now, Reply, RequestId};
 use crate::node::Node;
 use crate::protocol::link::{Linking, can_be_dialled};
-use crate::protocol::offers::ranks_offers;
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::wire::message::OfferNote;
 use crate::storage::Storage;
@@ -28,11 +27,9 @@ impl<S: Storage> Node<S> {
     }
 
     pub(crate) fn refresh_offers(&mut self, now: Now) {
-        if ranks_offers(self.cx.membership.me()) {
-            self.cx.now = now;
-            self.follow_burden();
-            self.queues.offers.refresh(&mut self.cx);
-        }
+        self.cx.now = now;
+        self.follow_burden();
+        self.queues.offers.refresh(&mut self.cx);
     }
 
     pub(in crate::node) fn follow_burden(&mut self) {
@@ -47,7 +44,7 @@ impl<S: Storage> Node<S> {
             (2 * relayed >= peers.len().max(1), Burden::BehindHub),
             (self.queues.syncs.is_slow(), Burden::SlowDisk),
         ];
-        let worst = burdens.into_iter().find(|(applies, _)| *applies && ranks_offers(me));
+        let worst = burdens.into_iter().find(|(applies, _)| *applies);
         self.queues.offers.set_burden(worst.map_or(Burden::None, |(_, burden)| burden));
     }
 

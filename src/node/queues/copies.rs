@@ -1,6 +1,6 @@
 //! Counts the replicas that have some writes: for `WAIT`, for the rest of a job, and before a keeper stops.
 
-use crate::model::{Dot, DotSet, Feature, Instant, Mode, NodeId, PartitionId, Reply, RequestId};
+use crate::model::{Dot, DotSet, Instant, Mode, NodeId, PartitionId, Reply, RequestId};
 use crate::node::Node;
 use crate::protocol::Message;
 use crate::storage::Storage;
@@ -17,10 +17,10 @@ impl<S: Storage> Node<S> {
     }
 
     /// The number of reachable members that have these writes and all earlier ones of their origins, with this node.
-    pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>, asks_all: bool) -> u64 {
+    pub(crate) fn count_copies(&mut self, writes: impl Iterator<Item = Dot>) -> u64 {
         let writes = Vec::from_iter(writes);
         let is_here = runs(writes.clone()).minus(self.cx.replica.seen()).count() == 0;
-        self.count_peers_with(writes.into_iter(), asks_all) as u64 + u64::from(is_here)
+        self.count_peers_with(writes.into_iter(), true) as u64 + u64::from(is_here)
     }
 
     /// Any of the writes may have begun a removal, so a peer also needs all tombstones of these.
@@ -59,8 +59,7 @@ impl<S: Storage> Node<S> {
 
     /// Asks the peers that have not confirmed these writes.
     pub(crate) fn ask_for_copies(&mut self, writes: &[Dot]) {
-        let asks_all = self.cluster_level().has(Feature::JobsAcrossPartitions);
-        self.lacking(&writes.iter().copied().collect(), asks_all);
+        self.lacking(&writes.iter().copied().collect(), true);
     }
 
     /// The peers that have not confirmed these dots. A near one confirms the pushes of this node unasked, but no others.

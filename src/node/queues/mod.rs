@@ -28,7 +28,6 @@ use rand::Rng;
 use self::recent_writes::RecentWrites;
 use super::Node;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
-use crate::model::ranking::Burden;
 use crate::model::{Ack, Dot, DotSet, Instant, Key, Mode, NodeId, PartitionId, Refusal, Reply, RequestId};
 use crate::protocol::Message;
 use crate::protocol::calls::{CallArrival, CallTable};
@@ -96,7 +95,6 @@ impl QueueState {
 impl<S: Storage> Node<S> {
     pub(super) fn on_queue_message(&mut self, from: &NodeId, message: Message) {
         match message {
-            Message::Offer(note) => self.on_offer_note(from, *note, Burden::None),
             Message::RankedOffer(note, burden) => self.on_offer_note(from, *note, burden),
             Message::Call(piece) => self.on_call_piece(from, *piece),
             Message::Claim(note) => self.on_claim_note(from, *note),

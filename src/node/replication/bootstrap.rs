@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use super::catch_up_rules::{self, CopyFacts, OwnCopy, ReadLogs, ReadyFacts};
-use crate::model::{Feature, Instant, Intake, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState};
+use crate::model::{Instant, Intake, MemberState, Mode, NodeId, Now, QuorumState, ReplicaState};
 use crate::node::Node;
 use crate::node::timers::NodeTimer;
 use crate::protocol::completeness::{Completeness, ReplicaEvent, Testimony};
@@ -140,19 +140,16 @@ impl<S: Storage> Node<S> {
 
     /// Sets the testimony that the answers to the next input carry.
     pub(in crate::node) fn testify(&mut self) {
-        if self.cluster_level().has(Feature::Testimony) {
-            let is_outside = !matches!(self.cx.membership.me().quorum, QuorumState::Counted(_));
-            let is_damaged = !self.cx.replica.damaged().is_empty();
-            // Nodes that found a cluster together each wait for this word of all others.
-            let expects_no_more =
-                self.seeks_cluster() && self.cx.membership.has_asked_seeds(self.cx.now.mono);
-            let state = match (expects_no_more, self.has_data()) {
-                (false, _) => self.cx.replica.state(),
-                (true, false) => Completeness::Empty,
-                (true, true) => Completeness::Complete,
-            };
-            self.cx.out.testimony = Testimony { state, is_outside, is_damaged }.bits();
-        }
+        let is_outside = !matches!(self.cx.membership.me().quorum, QuorumState::Counted(_));
+        let is_damaged = !self.cx.replica.damaged().is_empty();
+        // Nodes that found a cluster together each wait for this word of all others.
+        let expects_no_more = self.seeks_cluster() && self.cx.membership.has_asked_seeds(self.cx.now.mono);
+        let state = match (expects_no_more, self.has_data()) {
+            (false, _) => self.cx.replica.state(),
+            (true, false) => Completeness::Empty,
+            (true, true) => Completeness::Complete,
+        };
+        self.cx.out.testimony = Testimony { state, is_outside, is_damaged }.bits();
     }
 
     /// A peer has versions that this replica lacks.

@@ -170,9 +170,8 @@ impl<S: Storage> Node<S> {
             serve::put_off(cx, from, pull);
             return Ok(());
         }
-        let (level, bookmarks) =
-            (self.cluster_level(), self.replication.pushes.bookmarks.entry(from.clone()).or_default());
-        let (corrupt, is_last) = serve::on_pull_at(level, &mut self.cx, from, pull, &known, Some(bookmarks))?;
+        let bookmarks = self.replication.pushes.bookmarks.entry(from.clone()).or_default();
+        let (corrupt, is_last) = serve::on_pull(&mut self.cx, from, pull, &known, Some(bookmarks))?;
         self.replication.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
         for key in corrupt {
             self.quarantine(&key)?;

@@ -65,16 +65,11 @@ impl<S: Storage> Node<S> {
             && !self.gossip.handoff().is_asking()
     }
 
-    pub(super) fn may_drop_elements(&self) -> bool {
-        self.cluster_level().has(Feature::DroppedElements) && self.may_drop()
-    }
-
     /// The time for which an expired value keeps its bytes. `None` if it waits for all members.
     pub(super) fn patience_with_expired(&self) -> Option<Duration> {
-        let may_write = self.cluster_level().has(Feature::DroppedValues) && self.may_drop();
         let is_any_away = || self.cx.membership.reachable().len() + 1 < self.cx.membership.count();
         match self.space.room {
-            _ if !may_write => None,
+            _ if !self.may_drop() => None,
             DiskRoom::Ample => is_any_away().then_some(self.settings.timing.tombstone_grace),
             _ => Some(Duration::ZERO),
         }

@@ -8,7 +8,7 @@
 
 use std::time::Duration;
 
-use crate::model::{Ack, Dot, Feature, Instant, Key, Now, Stamp, Version, WallTime};
+use crate::model::{Ack, Dot, Instant, Key, Now, Stamp, Version, WallTime};
 use crate::node::timers::NodeTimer;
 use crate::node::{Level, Node};
 use crate::protocol::conflict::{cell, view};
@@ -78,7 +78,6 @@ impl<S: Storage> Node<S> {
             self.follow_wall_clock(now)?;
         }
         self.wake(now);
-        self.cx.replica.use_format_of(self.cluster_level());
         self.cx.now = now;
         self.cx.replica.correct_clock(now);
         match self.space.expiry.sweep {
@@ -121,9 +120,6 @@ impl<S: Storage> Node<S> {
     fn continue_sweep(&mut self, mut sweep: ExpirySweep) -> Result<(), StorageError> {
         self.space.expiry.sweep = None;
         self.timers[NodeTimer::ExpiryPage] = None;
-        if !self.cluster_level().has(Feature::Cells) {
-            return Ok(());
-        }
         self.check_disk()?;
         if self.refuses(self.copies(Ack::Local)).is_some() {
             self.space.expiry.sweep = Some(sweep);

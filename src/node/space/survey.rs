@@ -42,7 +42,7 @@ impl<S: Storage> Node<S> {
             self.patience_with_expired().map_or(0, |time| millis.saturating_sub(time.as_millis() as u64));
         self.cx.replica.chunks_mut().now = millis;
         let has_elements =
-            self.collections.index().has_before(Timetable::Sweeps, u64::MAX) && self.may_drop_elements();
+            self.collections.index().has_before(Timetable::Sweeps, u64::MAX) && self.may_drop();
         let (mut rows, mut bytes) = (0, 0);
         while let Some(start) = self
             .cx

@@ -7,7 +7,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use crate::model::steps::AtomicStep;
-use crate::model::{Ack, Feature, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId, Version};
+use crate::model::{Ack, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId, Version};
 use crate::node::Node;
 use crate::node::steps::StepReplicas;
 use crate::node::timers::NodeTimer;
@@ -170,7 +170,6 @@ impl<S: Storage> Node<S> {
         let replica = &self.cx.replica;
         let may_be_collection = |doubt| {
             doubt == Doubt::NotCopied
-                && self.cluster_level().has(Feature::Collections)
                 && !replica.policy(key).keeps_concurrent()
                 && record
                     .versions()

@@ -10,7 +10,7 @@ mod rebuilt;
 
 use bytes::Bytes;
 
-use crate::model::{DotSet, Feature, Key, NodeId, Now, RequestId, Timing};
+use crate::model::{DotSet, Key, NodeId, Now, RequestId, Timing};
 use crate::node::buggify::RareBehavior;
 use crate::node::follow_up::Touched;
 use crate::node::timers::NodeTimer;
@@ -181,16 +181,13 @@ impl<S: Storage> Node<S> {
     fn scrub_step(&mut self, bytes_left: &mut usize) -> Result<(), StorageError> {
         let mut moves = Batch::default();
         let mut garbage = Vec::new();
-        let drops_histories = self.cluster_level().has(Feature::CollectedHistories);
         let found = self.cx.replica.chunks_mut().scrub_part(
             &self.cx.store,
             &self.sync.scrub_at,
             bytes_left,
             &mut moves,
             |key, versions| {
-                if drops_histories {
-                    garbage.extend(histories::left_behind(versions).map(|dot| (key.clone(), dot)));
-                }
+                garbage.extend(histories::left_behind(versions).map(|dot| (key.clone(), dot)));
             },
         )?;
         for (key, dot) in garbage {

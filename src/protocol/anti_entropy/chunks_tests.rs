@@ -181,7 +181,6 @@ fn a_split_reads_no_large_value_that_was_written_or_scrubbed() {
     for is_restarted in [false, true] {
         let (mut store, large) = (Memory::default(), Key::from_path("large").unwrap());
         let (mut replica, mut value) = (open(&store), row(vec![(1, false, Some(5))]));
-        replica.use_format_of(crate::model::ClusterLevel::SIXTH);
         value.versions[0].value = vec![7; 100_000].into();
         replica.set_row(&mut store, &large, &value, &[]).unwrap();
         if is_restarted {

@@ -17,7 +17,8 @@ use std::time::Duration;
 use self::clocks::{ClockLead, wrong_clocks};
 use self::reasons::{CheckupFacts, is_to_be_asked};
 use crate::model::{
-    Feature, Instant, Member, MemberState, NodeId, Now, ProtocolRange, RowDamage, Stamp, Trouble, TroubleKind,
+    ClusterLevel, Instant, Member, MemberState, NodeId, Now, ProtocolRange, RowDamage, Stamp, Trouble,
+    TroubleKind,
 };
 use crate::protocol::context::Context;
 use crate::protocol::questions::Asking;
@@ -128,7 +129,7 @@ impl Checkups {
 
     /// Keeps the news in a note, and answers its question.
     pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, note: &CheckupNote) {
-        if !cx.membership.me().has(Feature::Checkups) || !is_member(cx, from) {
+        if !is_member(cx, from) {
             return;
         }
         self.follow_own_clock(cx);
@@ -178,7 +179,7 @@ impl Checkups {
         let is_round = self.next_round <= cx.now.mono;
         let has_others = || cx.membership.others().any(|it| it.policies != cx.membership.me().policies);
         let may_ask_anyone = || is_round || !self.peers.is_empty() || has_others();
-        if !cx.membership.me().has(Feature::Checkups) || !may_ask_anyone() {
+        if !may_ask_anyone() {
             return;
         }
         if is_round {
@@ -206,7 +207,9 @@ impl Checkups {
                 self.peers.entry(id.clone()).or_default().ask(now);
             }
             let Some(peer) = self.peers.get_mut(id) else { continue };
-            let knows_checkups = cx.membership.member(id).is_some_and(|it| it.has(Feature::Checkups));
+            // A new node of the last release begins at level 1, and follows once it has met this one.
+            let knows_checkups =
+                cx.membership.member(id).is_some_and(|it| it.protocol.min >= ClusterLevel::OLDEST.number());
             if knows_checkups && peer.open.as_mut().is_some_and(|(_, it)| is_attempt_due(it, cx, id)) {
                 self.send(cx, id, true, None);
             }

@@ -6,8 +6,8 @@
 use std::time::Duration;
 
 use crate::model::{
-    ClusterLevel, Condition, Dot, EditKind, Feature, Lifetime, Origin, Policy, Refusal, Stamp, Strategy,
-    Version, VersionId, WallTime,
+    Condition, Dot, EditKind, Lifetime, Origin, Policy, Refusal, Stamp, Strategy, Version, VersionId,
+    WallTime,
 };
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::history::{self, TRANSACTIONS_MAX};
@@ -15,54 +15,40 @@ use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::siblings::{self, SIBLINGS_MAX, Saw};
 use crate::protocol::conflict::{cell, counter, view};
 
-/// The reason to refuse a write at this cluster level, if there is one.
-pub(crate) fn refuse_at(
-    level: ClusterLevel,
-    policy: Policy,
-    key: KeyState<'_>,
-    condition: &Condition,
-    change: &Change,
-) -> Option<Refusal> {
+/// The reason to refuse a write, if there is one.
+pub fn refuse(policy: Policy, key: KeyState<'_>, condition: &Condition, change: &Change) -> Option<Refusal> {
     if !change.needs_old_value() {
-        return refuse(policy, key, condition, change);
+        return refuse_plain(policy, key, condition, change);
     }
     // No limit of a policy refuses a delete, so this checks the condition alone.
-    let refuse_condition = |condition| refuse(policy, key, condition, &Change::Tombstone);
+    let refuse_condition = |condition| refuse_plain(policy, key, condition, &Change::Tombstone);
     let is_decimal = matches!(change, Change::AddDecimal { .. });
     match change {
-        _ if takes_cells(level, policy) && change.drops(key.versions) => refuse_condition(condition),
+        _ if cell::has_cells(policy) && change.drops(key.versions) => refuse_condition(condition),
         Change::Expire(_) if view::tag(policy, key.versions, key.millis).is_none() => {
             refuse_condition(&Condition::Exists)
         }
-        _ if takes_cells(level, policy) && !(is_decimal && policy == Policy::Counter) => {
+        _ if cell::has_cells(policy) && !(is_decimal && policy == Policy::Counter) => {
             refuse_condition(condition).or_else(|| cell::refuse(policy, key, change))
         }
-        Change::Expire(lifetime) => match rewrite(level, policy, key, *lifetime) {
-            Some(rewrite) => refuse(policy, key, condition, &rewrite),
+        Change::Expire(lifetime) => match rewrite(policy, key, *lifetime) {
+            Some(rewrite) => refuse_plain(policy, key, condition, &rewrite),
             None => Some(Refusal::Policy("the key has concurrent values; write one value first".into())),
         },
-        _ => refuse(policy, key, condition, change),
+        _ => refuse_plain(policy, key, condition, change),
     }
 }
 
-/// Whether increments and changes of the deadline write cells.
-pub(crate) fn takes_cells(level: ClusterLevel, policy: Policy) -> bool {
-    level.has(Feature::Cells) && cell::has_cells(policy)
+/// Whether a change copies the value of its key into a cell.
+pub(crate) fn copies_into_cell(policy: Policy, change: &Change) -> bool {
+    change.needs_old_value() && cell::has_cells(policy)
 }
 
 /// The write that changes the deadline of a key without a cell. `None` if a cell can do it, or if the key does not have exactly
 /// one value.
-pub(crate) fn rewrite(
-    level: ClusterLevel,
-    policy: Policy,
-    key: KeyState<'_>,
-    lifetime: Lifetime,
-) -> Option<Change> {
-    if takes_cells(level, policy) {
+pub(crate) fn rewrite(policy: Policy, key: KeyState<'_>, lifetime: Lifetime) -> Option<Change> {
+    if cell::has_cells(policy) {
         return None;
-    }
-    if policy == Policy::Counter {
-        return Some(Change::Add { delta: 0, lifetime });
     }
     let [old] = <[Version; 1]>::try_from(view::values(policy, key.versions, key.millis)).ok()?;
     let ttl = match lifetime {
@@ -74,7 +60,12 @@ pub(crate) fn rewrite(
 }
 
 /// The reason to refuse a write that needs no cell, if there is one.
-pub fn refuse(policy: Policy, key: KeyState<'_>, condition: &Condition, change: &Change) -> Option<Refusal> {
+fn refuse_plain(
+    policy: Policy,
+    key: KeyState<'_>,
+    condition: &Condition,
+    change: &Change,
+) -> Option<Refusal> {
     if key.versions.iter().any(|version| version.stamp.next().millis > Stamp::MILLIS_MAX) {
         return Some(Refusal::Policy(
             "the key has the last valid timestamp, so no write can follow it".into(),
@@ -84,7 +75,7 @@ pub fn refuse(policy: Policy, key: KeyState<'_>, condition: &Condition, change: 
         Policy::Lww => refuse_condition(policy, key, condition).or_else(|| refuse_partial(policy, change)),
         Policy::Counter => refuse_condition(policy, key, condition)
             .or_else(|| refuse_partial(policy, change))
-            .or_else(|| counter::refuse(key, change)),
+            .or_else(|| counter::refuse(change)),
         Policy::Siblings => refuse_condition(policy, key, condition)
             .or_else(|| refuse_partial(policy, change))
             .or_else(|| refuse_sibling(key, condition, change)),
@@ -130,12 +121,8 @@ fn refuse_condition(policy: Policy, key: KeyState<'_>, condition: &Condition) ->
 fn refuse_partial(policy: Policy, change: &Change) -> Option<Refusal> {
     let text = match change {
         Change::Patch { .. } => "a part of a value can be written under policy history only",
-        Change::Add { .. } if policy == Policy::Counter => return None,
         Change::AddDecimal { .. } if policy == Policy::Counter => {
             "a key of policy counter stores whole numbers only"
-        }
-        Change::Add { .. } | Change::AddDecimal { .. } if policy == Policy::Lww => {
-            "an increment needs cluster level 3, or the policy counter; the level waits for members and seed nodes that lag or are away, see `reknit status`"
         }
         Change::Add { .. } | Change::AddDecimal { .. } => {
             "keys of the policies siblings and history cannot be incremented"

@@ -12,8 +12,6 @@ pub(super) struct RivalFacts {
     pub is_held_leading: bool,
     /// The other version is a client's write or a mark, and no counted result.
     pub is_rival_uncounted: bool,
-    /// The cluster level lets members mark the leader.
-    pub has_marks: bool,
 }
 
 /// If so, the ballot still needs room. Without that, the member votes for the leader.
@@ -23,8 +21,7 @@ pub(super) fn opens_ballot(collision: RivalFacts) -> bool {
         return false;
     }
     // Only a value that leaves the row needs a ballot: one that is behind, or a leader that a mark replaces.
-    let is_marked = collision.has_marks && collision.is_rival_uncounted;
-    !collision.is_held_leading || is_marked
+    !collision.is_held_leading || collision.is_rival_uncounted
 }
 
 #[cfg(test)]
@@ -33,15 +30,13 @@ mod tests {
 
     #[test]
     fn the_first_value_becomes_a_ballot_when_it_leaves_the_row() {
-        let behind = RivalFacts { is_rival_uncounted: true, has_marks: true, ..RivalFacts::default() };
+        let behind = RivalFacts { is_rival_uncounted: true, ..RivalFacts::default() };
         let leading = RivalFacts { is_held_leading: true, ..behind };
         for (collision, expected) in [
             (behind, true),
             (RivalFacts { decides_by_age: true, ..behind }, false),
             (RivalFacts { has_ballot: true, ..behind }, false),
-            (RivalFacts { has_marks: false, ..behind }, true),
             (leading, true),
-            (RivalFacts { has_marks: false, ..leading }, false),
             (RivalFacts { is_rival_uncounted: false, ..leading }, false),
         ] {
             assert_eq!(opens_ballot(collision), expected, "{collision:?}");

@@ -1,5 +1,4 @@
-//! Policy `counter` below cluster level 3: increments on any node add up. From that level on, a write turns the counter
-//! into a cell.
+//! Counters that nodes have written below cluster level 3. They are still read and merged, and a write turns one into a cell.
 //!
 //! Each version contains the whole state of the counter, as its writer knew it, with the writer's own change. A merge
 //! drops every version whose state another version includes. The value of a key is the join of all versions that are
@@ -11,7 +10,6 @@
 
 use crate::model::{Causality, Counter, Deadline, Dot, Part, PartId, Refusal, Stamp, Version};
 use crate::protocol::conflict::change::Change;
-use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::order;
 
 /// The media type of a counter's value.
@@ -19,8 +17,6 @@ pub(super) const MEDIA_TYPE: &str = "application/json";
 /// Maximum number of parts of a valid counter. There is one for each process that has added something, until its
 /// origin is retired.
 const PARTS_MAX: usize = 1 << 14;
-/// A node refuses increments of a counter with this many parts. Two such counters can still be joined.
-const PARTS_NEAR_MAX: usize = PARTS_MAX / 2;
 
 /// The state in a version. A version that was written before its key got this policy counts as a write of its value.
 pub(super) fn state(version: &Version) -> Counter {
@@ -94,44 +90,6 @@ pub fn joined(versions: &[Version]) -> Option<Version> {
     Some(if versions.len() == 1 { greatest.clone() } else { with_state(join(versions), greatest.clone()) })
 }
 
-/// The state of a key before a write with this timestamp. After its deadline, a counter starts again at zero.
-fn before_write(key: KeyState<'_>, stamp: Stamp) -> Counter {
-    let mut counter = join(key.versions);
-    if let Some(deadline) = counter.deadline.at.filter(|deadline| deadline.0 <= key.millis) {
-        counter.reset = counter.reset.max(Stamp { millis: deadline.0, counter: 0 });
-        counter.deadline = Deadline { set: stamp, at: None };
-        counter.drop_void_parts();
-    }
-    counter
-}
-
-/// Applies a change to the state of a key. `version` has the change itself.
-pub fn link(key: KeyState<'_>, version: Version) -> Version {
-    let Version { stamp, dot, .. } = version;
-    let mut counter = before_write(key, stamp);
-    let new = PartId { origin: dot.origin, began: stamp };
-    if let Causality::Counter(added) = &version.causality {
-        // A part that this process has continued since may have been lost here, and an older state may be back.
-        let is_own = |id: &&PartId| id.origin == dot.origin && id.began > key.parts_since;
-        let has_room = |id: &&PartId| counter.parts[*id].sum.checked_add(added.sum()).is_some();
-        // A written value keeps its part to itself, so that a cell can replace it without the increments.
-        let mut increments = counter.parts.keys().filter(|id| id.began != counter.reset);
-        let id = increments.rfind(is_own).filter(has_room).copied().unwrap_or(new);
-        let part = counter.parts.entry(id).or_insert(Part { seq: 0, sum: 0 });
-        *part = Part { seq: dot.seq, sum: part.sum.saturating_add(added.sum()) };
-        counter.deadline = counter.deadline.max(added.deadline);
-    } else {
-        counter.reset = stamp;
-        counter.deadline = Deadline { set: stamp, at: version.expires_at };
-        if !version.tombstone {
-            counter.parts.insert(new, Part { seq: dot.seq, sum: number(&version.value).unwrap_or(0) });
-        }
-        counter.drop_void_parts();
-    }
-    counter.retire(key.known.seen.retired().below);
-    with_state(counter, version)
-}
-
 /// Replaces the state of a version.
 pub fn with_state(counter: Counter, version: Version) -> Version {
     let is_live = counter.is_live();
@@ -147,26 +105,10 @@ pub fn with_state(counter: Counter, version: Version) -> Version {
     }
 }
 
-/// The reason why a counter cannot take a change, if there is one.
-pub fn refuse(key: KeyState<'_>, change: &Change) -> Option<Refusal> {
-    let text = match change {
-        Change::Value { value, .. } if number(value).is_none() => {
-            "a key of policy counter stores whole numbers only"
-        }
-        Change::Add { delta, .. } => {
-            let mut counter = before_write(key, Stamp { millis: key.millis, counter: 0 });
-            counter.retire(key.known.seen.retired().below);
-            if counter.parts.len() >= PARTS_NEAR_MAX {
-                "too many processes have incremented this counter: remove members that are down, or write its value"
-            } else if counter.sum().checked_add(*delta).is_none() {
-                "the counter would exceed 64 bits"
-            } else {
-                return None;
-            }
-        }
-        _ => return None,
-    };
-    Some(Refusal::Policy(text.into()))
+/// Refuses a value that a counter cannot have.
+pub fn refuse(change: &Change) -> Option<Refusal> {
+    let is_no_number = matches!(change, Change::Value { value, .. } if number(value).is_none());
+    is_no_number.then(|| Refusal::Policy("a key of policy counter stores whole numbers only".into()))
 }
 
 /// Whether a node can have written a version with this state.
@@ -178,6 +120,10 @@ pub fn is_well_formed(counter: &Counter, version: &Version) -> bool {
         && version.tombstone != counter.is_live()
         && (version.tombstone || version.value == counter.sum().to_string())
 }
+
+#[cfg(test)]
+#[path = "counter_writer_tests.rs"]
+pub(crate) mod old_writer;
 
 #[cfg(test)]
 #[path = "counter_tests.rs"]

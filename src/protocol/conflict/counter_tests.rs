@@ -1,9 +1,10 @@
 use bytes::Bytes;
 use proptest::prelude::*;
 
+use super::old_writer::link;
 use super::*;
 use crate::model::{Dot, DotSet, Lifetime, Origin, Policy, WallTime};
-use crate::protocol::conflict::key_state::Known;
+use crate::protocol::conflict::key_state::{KeyState, Known};
 use crate::protocol::conflict::view;
 
 /// A node that changes one counter.
@@ -150,28 +151,4 @@ proptest! {
         let expected = if sum == 0 { "-".to_owned() } else { sum.to_string() };
         prop_assert_eq!(nodes.each_ref().map(|node| node.value(millis)), [expected.clone(), expected.clone(), expected]);
     }
-}
-
-#[test]
-fn an_increment_is_refused_if_the_counter_has_too_many_parts_or_would_overflow() {
-    let refused = |writer: &Writer, millis| {
-        let none = DotSet::default();
-        let known = Known { seen: &none, collected: &none };
-        let key = KeyState { versions: &writer.versions, known, millis, parts_since: Stamp::default() };
-        refuse(key, &Change::Add { delta: 1, lifetime: Lifetime::Keep }).map(|refusal| refusal.to_string())
-    };
-    let mut full = Writer::new(1);
-    full.change(1, set(&i64::MAX.to_string(), Some(10)));
-    assert!(refused(&full, 5).unwrap().contains("64 bits"));
-    assert_eq!(refused(&full, 20), None, "it has expired");
-
-    let mut old = Writer::new(1);
-    old.add(1, 1);
-    let part = |origin| (PartId { origin: Origin(origin), began: Stamp::default() }, Part { seq: 1, sum: 1 });
-    let state = |count| Counter { parts: (0..count).map(part).collect(), ..Counter::default() };
-    let parts = u64::try_from(PARTS_NEAR_MAX).unwrap();
-    old.versions = vec![with_state(state(parts - 1), old.versions[0].clone())];
-    assert_eq!(refused(&old, 5), None);
-    old.versions = vec![with_state(state(parts), old.versions[0].clone())];
-    assert!(refused(&old, 5).unwrap().contains("too many processes"));
 }

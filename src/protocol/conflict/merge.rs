@@ -11,9 +11,8 @@ use crate::protocol::conflict::{cell, counter, history, order, siblings};
 /// Adds causal metadata to a new version: the versions that its writer had seen.
 pub fn link(policy: Policy, key: KeyState<'_>, saw: &Saw, kind: EditKind, version: Version) -> Version {
     match policy {
-        Policy::Lww => version,
+        Policy::Lww | Policy::Counter => version,
         Policy::Siblings => siblings::link(key, saw, version),
-        Policy::Counter => counter::link(key, version),
         Policy::History(_) => history::link(key.versions, key.known, kind, version),
     }
 }

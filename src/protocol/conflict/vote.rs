@@ -4,7 +4,7 @@
 //! which value they had first. It confirms the value with most votes by a *vote result*: a new version that wins over both.
 //!
 //! - A poll decides only if the missing votes could not change its outcome. Otherwise it stays open, also across restarts.
-//! - From cluster level 10 on, a member that meets a rival *marks* the leader at once: it writes a result with one vote, that of the author.
+//! - A member that meets a rival *marks* the leader at once: it writes a result with one vote, that of the author.
 //!   A later copy of the row then brings no client's write, so its member has no ballot, and abstains.
 //! - From cluster level 11 on, equal values of several authors share their votes.
 //! - A value that a node has dropped unasked loses to a rival that this node had not met.
@@ -101,7 +101,7 @@ pub struct VoteResult {
 pub struct Votes {
     rule: CollisionRule,
     vote_max: Duration,
-    /// Below level 4, ballots are not stored, and the first vote result is final.
+    /// It decides whether equal values share their votes.
     pub(crate) level: ClusterLevel,
     polls: BTreeMap<Key, Poll>,
     by_number: BTreeMap<u64, Key>,
@@ -156,10 +156,9 @@ enum Standing {
 
 impl Leader {
     /// `None` if the row has a delete, increments or a changed deadline.
-    fn load(store: &impl Read, level: ClusterLevel, key: &Key) -> Result<Option<Leader>, StorageError> {
-        let has_marks = level.has(Feature::Abstention);
+    fn load(store: &impl Read, key: &Key) -> Result<Option<Leader>, StorageError> {
         let versions = rows::record(store, key)?.row().unwrap_or_default().versions;
-        let dropped = dropped_value(&versions).filter(|_| has_marks);
+        let dropped = dropped_value(&versions);
         let is_dropped = dropped.is_some();
         let only = <[Version; 1]>::try_from(versions).ok().map(|[only]| only);
         let Some(held) = dropped.or(only.filter(|only| !only.tombstone && cell::of(only).is_none())) else {
@@ -167,7 +166,7 @@ impl Leader {
         };
         let standing = match held.votes {
             0 => Standing::Written,
-            1 if has_marks => Standing::Marked,
+            1 => Standing::Marked,
             _ => Standing::Counted,
         };
         Ok(Some(Leader { held, standing, is_dropped }))
@@ -208,7 +207,7 @@ impl Votes {
         Votes {
             rule,
             vote_max,
-            level: ClusterLevel::FIRST,
+            level: ClusterLevel::OLDEST,
             polls,
             by_number,
             bytes: 0,
@@ -233,9 +232,6 @@ impl Votes {
 
     /// Adds the ballots that have changed to `batch`.
     pub(crate) fn save(&mut self, batch: &mut Batch) {
-        if !self.level.has(Feature::DurableBallots) {
-            return;
-        }
         for key in std::mem::take(&mut self.unsaved) {
             ballots::put(batch, &key, self.polls.get(&key).map(|poll| &poll.ballot));
         }
@@ -246,7 +242,7 @@ impl Votes {
         self.vote_max = vote_max;
     }
 
-    /// Keeps the stored value as a ballot if it was the first one. Below cluster level 10, the leader needs none.
+    /// Keeps the stored value as a ballot if it was the first one.
     pub fn on_collision(
         &mut self,
         now: Instant,
@@ -256,9 +252,8 @@ impl Votes {
         out: &mut Outbox,
     ) {
         let Collision { key, held, came } = collision;
-        let has_marks = self.level.has(Feature::Abstention);
         let is_written = came.votes == 0;
-        let is_mark = came.votes == 1 && has_marks;
+        let is_mark = came.votes == 1;
         let is_own_value = came.vote_winner == Some(held.dot);
         let is_marked_rival = is_mark && !is_own_value;
         if is_written || is_marked_rival {
@@ -271,7 +266,6 @@ impl Votes {
             has_ballot: self.polls.get(&key).is_some_and(|poll| poll.ballot.stamp == held.stamp),
             is_held_leading: leads,
             is_rival_uncounted: is_written || is_mark,
-            has_marks,
         };
         if !opens_ballot(facts) {
             return;
@@ -306,15 +300,12 @@ impl Votes {
         self.by_number.remove(&poll.number);
         self.bytes -= poll.ballot.size();
         self.unmarked.remove(key);
-        match self.level.has(Feature::DurableBallots) {
-            true => self.unsaved.insert(key.clone()),
-            false => self.unsaved.remove(key),
-        };
+        self.unsaved.insert(key.clone());
     }
 
     /// Whether [`Votes::take_marks`] may return some.
     pub(crate) fn owes_marks(&self) -> bool {
-        self.level.has(Feature::Abstention) && !self.unmarked.is_empty()
+        !self.unmarked.is_empty()
     }
 
     /// The marks that this node has to write.
@@ -322,8 +313,8 @@ impl Votes {
         let mut marks = Vec::new();
         for key in std::mem::take(&mut self.unmarked) {
             let ballot = &self.polls[&key].ballot;
-            let leader = Leader::load(store, self.level, &key)?;
-            let Some(leader) = leader.filter(|leader| is_open(self.level, leader, ballot)) else { continue };
+            let leader = Leader::load(store, &key)?;
+            let Some(leader) = leader.filter(|leader| is_open(leader, ballot)) else { continue };
             if let Some(confirmed) = leader.to_mark(ballot).cloned() {
                 marks.push(VoteResult { key, pair: [leader.held.dot, ballot.dot], confirmed, votes: 1 });
             }
@@ -344,7 +335,7 @@ impl Votes {
         out: &mut Outbox,
     ) -> Result<(), StorageError> {
         let VoteRequest { poll, ref key, pair } = *request;
-        let first = Leader::load(store, self.level, key)?.and_then(|leader| {
+        let first = Leader::load(store, key)?.and_then(|leader| {
             let ballot = self.polls.get(key).map(|poll| &poll.ballot);
             let (first, value) = match ballot.filter(|ballot| ballot.stamp == leader.held.stamp) {
                 Some(ballot) => (ballot.dot, Some(digest(ballot))),
@@ -401,8 +392,8 @@ impl Votes {
         let voters = members.counted();
         for key in due.map(|(key, _)| key.clone()).collect::<Vec<Key>>() {
             let poll = self.polls.get_mut(&key).expect("just listed");
-            let leader = Leader::load(store, self.level, &key)?;
-            let Some(leader) = leader.filter(|leader| is_open(self.level, leader, &poll.ballot)) else {
+            let leader = Leader::load(store, &key)?;
+            let Some(leader) = leader.filter(|leader| is_open(leader, &poll.ballot)) else {
                 out.count("polls_overtaken", 1);
                 self.close(&key);
                 continue;
@@ -568,13 +559,11 @@ fn digest(version: &Version) -> ValueDigest {
 }
 
 /// Whether a ballot still matters beside the leader of its row.
-fn is_open(level: ClusterLevel, leader: &Leader, ballot: &Version) -> bool {
+fn is_open(leader: &Leader, ballot: &Version) -> bool {
     let leads = leader.write() == ballot.dot;
     let may_change = match leader.standing {
-        Standing::Written | Standing::Marked => {
-            !leads || level.has(Feature::Abstention) && !leader.is_dropped
-        }
-        Standing::Counted => !leads && level.has(Feature::DurableBallots),
+        Standing::Written | Standing::Marked => !leads || !leader.is_dropped,
+        Standing::Counted => !leads,
     };
     leader.held.stamp == ballot.stamp && may_change
 }

@@ -9,7 +9,7 @@
 //! *stable twice*. This means that all members have seen everything that any member had seen when it saw the
 //! checkpoint. From then on no member can write concurrently with the checkpoint.
 //!
-//! From cluster level 3 on, versions under the policies `lww` and `counter` wait for the same condition. A concurrent cell
+//! Versions under the policies `lww` and `counter` wait for the same condition. A concurrent cell
 //! has a copy of the value and of the increments that they have replaced, and must meet them first. While a member
 //! is unreachable, a node cannot find out what is stable twice. It then removes the cells that a sync session finds removed at a peer.
 //!
@@ -28,9 +28,7 @@
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
-use crate::model::{
-    ClusterLevel, Dot, DotSet, Feature, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime,
-};
+use crate::model::{Dot, DotSet, Instant, Key, NodeId, Now, Policy, Row, Stamp, Version, WallTime};
 use crate::protocol::conflict::cell;
 use crate::protocol::context::Context;
 use crate::protocol::gc::handshake::Handshakes;
@@ -51,8 +49,7 @@ pub const CUTS_MAX: usize = 8;
 pub const LOOK_MIN: Duration = Duration::from_millis(50);
 /// Maximum interval between two garbage collections.
 pub const LOOK_MAX: Duration = Duration::from_secs(900);
-/// Maximum time that garbage collection is delayed while peers resync from this node, a slow link has a backlog, or the cluster
-/// level is about to allow evidence.
+/// Maximum time that garbage collection is delayed while peers resync from this node, or a slow link has a backlog.
 pub const HELD_PATIENCE: Duration = Duration::from_secs(300);
 /// Maximum time that garbage collection is delayed while streams run.
 pub const STREAM_PATIENCE: Duration = Duration::from_secs(30);
@@ -153,7 +150,7 @@ struct Round {
     /// The dots that are stable twice, used to truncate histories. `None` if they have not changed since the
     /// last completed round.
     twice: Option<DotSet>,
-    /// The dots that are stable twice, if the cluster level allows cells.
+    /// The dots that are stable twice. `None` in a round that only frees histories.
     without_concurrent: Option<DotSet>,
     /// Whether the cut is added even if nothing is removed. A ship learns from sync sessions which cells its hub has removed, and
     /// these compare tombstones only between equal cuts.
@@ -333,7 +330,7 @@ impl Collector {
         cut.union(&elsewhere.intersection(cx.replica.seen()));
         let running = self.round.take().filter(|round| round.has_added_cut).unwrap_or_default();
         cut.union(&running.cut);
-        let without_concurrent = handshakes.level().has(Feature::Evidence).then(|| self.twice.cut.clone());
+        let without_concurrent = Some(self.twice.cut.clone());
         let round = Round { cut, elsewhere, without_concurrent, after: None, ..running };
         self.round.insert(round).add_cut(cx, handshakes);
         self.next_look = cx.now.mono;
@@ -374,7 +371,8 @@ impl Collector {
     fn awaits_report(&self, cx: &Context<impl Storage>, handshakes: &Handshakes, peer: &NodeId) -> bool {
         let ripe = self.cuts.front().filter(|(since, _)| cx.now.mono.since(*since) >= self.grace);
         cx.out.links.ping_interval(peer).is_some()
-            && ripe.is_some_and(|(_, cut)| !self.twice.cut.includes(cut) && !handshakes.has_reported(peer, cut))
+            && ripe
+                .is_some_and(|(_, cut)| !self.twice.cut.includes(cut) && !handshakes.has_reported(peer, cut))
     }
 
     /// Records the current stable cut, and starts a round if an earlier cut is older than the grace period.
@@ -421,7 +419,7 @@ impl Collector {
             let twice = Some(twice.intersection(&cut)).filter(|twice| *twice != self.truncated_at);
             let mut settled = std::mem::take(&mut self.removed_by_peer);
             settled.union(&self.twice.cut);
-            let without_concurrent = handshakes.level().has(Feature::Evidence).then_some(settled);
+            let without_concurrent = Some(settled);
             self.round =
                 Some(Round { cut, elsewhere, twice, without_concurrent, follows_hub, ..Round::default() });
         }
@@ -476,7 +474,7 @@ impl Round {
         if self.frees_histories {
             let histories = page.iter().map(|(_, key)| key).filter(|key| is_history(&cx.replica, key));
             for key in BTreeSet::from_iter(histories) {
-                histories::free_deleted(cx, handshakes.level(), key)?;
+                histories::free_deleted(cx, key)?;
             }
         }
         if self.is_calm {
@@ -494,7 +492,7 @@ impl Round {
                 continue;
             }
             let head = rows::head(&cx.store, &key)?;
-            if let Some(stamp) = far_expiring(cx, handshakes.level(), head.versions()) {
+            if let Some(stamp) = far_expiring(cx, head.versions()) {
                 evidence::write_after(cx, &key, stamp)?;
             }
             let is_live = |only: &Version| only.dot == dot && !cx.replica.is_over(cx.now, only);
@@ -512,30 +510,29 @@ impl Round {
                 self.joined += u64::from(self.may_join);
             } else if self.may_go(cx, dot, &key, &record) {
                 let row = record.row().unwrap_or_default();
-                dropped += u64::from(drop_one(cx, handshakes.level(), dot, &key, &row)?);
+                dropped += u64::from(drop_one(cx, dot, &key, &row)?);
             } else if let Some(stamp) = waiting_tombstone(cx, &record) {
                 // A node that adopts the cut may never receive it.
-                evidence::record_in(cx, handshakes.level(), &key, stamp)?;
+                evidence::record_in(cx, &key, stamp)?;
             }
             if bytes >= STEP_BYTES_MAX {
                 self.after = Some(dot);
                 break;
             }
         }
-        let level = handshakes.level();
         for (key, dots) in by_history {
-            histories::record_far_delete(cx, level, &key, &dots)?;
+            histories::record_far_delete(cx, &key, &dots)?;
             if let Some(twice) = &self.twice {
-                truncated += histories::truncate(cx, level, &key, &dots, twice)?;
+                truncated += histories::truncate(cx, &key, &dots, twice)?;
             }
             // As for a plain version, nothing becomes stable twice while this node has no room to catch up.
-            let cannot_wait = self.is_urgent && level.has(Feature::FreedHistories);
+            let cannot_wait = self.is_urgent;
             let is_final = |dot| {
                 let is_stable_twice = self.without_concurrent.as_ref().is_some_and(|it| it.contains(dot));
                 self.cut.contains(dot) && (is_stable_twice || cannot_wait)
             };
-            if level.has(Feature::CollectedHistories) && dots.iter().copied().all(is_final) {
-                dropped += histories::drop_deleted(cx, level, &key, &self.elsewhere, is_final)?;
+            if dots.iter().copied().all(is_final) {
+                dropped += histories::drop_deleted(cx, &key, &self.elsewhere, is_final)?;
             }
         }
         if (dropped + truncated > 0 || self.follows_hub) && !self.has_added_cut {
@@ -599,11 +596,10 @@ fn join_counter(
 /// The timestamp of a value with a deadline, if it is far ahead of the clocks. A peer may remove the value before this node does. A
 /// new member that resyncs here and copies there would miss it, and lose its next write of the key (regression
 /// `new_member_resyncs_at_one_node_and_copies_another`).
-fn far_expiring(cx: &Context<impl Storage>, level: ClusterLevel, versions: &[Version]) -> Option<Stamp> {
+fn far_expiring(cx: &Context<impl Storage>, versions: &[Version]) -> Option<Stamp> {
     let [only] = versions else { return None };
     let is_far = only.expires_at.is_some() && cx.replica.clock().is_far(only.stamp, cx.now);
-    // Without evidence, a higher watermark would orphan the writes of stale members.
-    (is_far && cx.membership.count() > 1 && evidence::is_kept(level)).then_some(only.stamp)
+    (is_far && cx.membership.count() > 1).then_some(only.stamp)
 }
 
 /// The timestamp of a record that is only a tombstone. One far ahead of the clocks counts only in a cluster: peers remove it
@@ -621,20 +617,14 @@ fn waiting_tombstone(cx: &Context<impl Storage>, record: &Record) -> Option<Stam
 }
 
 /// Removes a version from its row and keeps evidence of it. Returns whether the version was there.
-fn drop_one(
-    cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
-    dot: Dot,
-    key: &Key,
-    row: &Row,
-) -> Result<bool, StorageError> {
+fn drop_one(cx: &mut Context<impl Storage>, dot: Dot, key: &Key, row: &Row) -> Result<bool, StorageError> {
     let Some(version) = row.version(dot) else {
         let mut batch = Batch::default();
         batch.remove(Table::GcCandidates, rows::encode_dot(dot));
         cx.store.apply(batch)?;
         return Ok(false);
     };
-    evidence::record_in(cx, level, key, version.stamp)?;
+    evidence::record_in(cx, key, version.stamp)?;
     if !version.tombstone {
         // A repair must not bring the version back after a restart with an earlier clock.
         cx.replica.observe_wall_clock(cx.now);

@@ -2,13 +2,13 @@
 //!
 //! A GC watermark stands for a whole group of keys, so it only shows that a version *may* have been deleted. The evidence
 //! decides. A resync copies it from the peer, so a node has the evidence for all cuts in its `collected`. The evidence has a
-//! limit, and begins at cluster level 3. Its [`Gaps`] tell up to which timestamps it is incomplete.
+//! limit, and data from below cluster level 3 has none. Its [`Gaps`] tell up to which timestamps it is incomplete.
 //!
 //! A disk has 4096 groups of keys, and keeps evidence of the latest 320 or more collected keys of each.
 
 use std::collections::BTreeMap;
 
-use crate::model::{ClusterLevel, DotSet, Feature, Key, Stamp};
+use crate::model::{DotSet, Key, Stamp};
 use crate::protocol::context::Context;
 use crate::protocol::wire::message::{Evidence, HeldVersion};
 use crate::storage::rows::evidence::{self, Gaps, KeyHash};
@@ -19,38 +19,21 @@ const MESSAGE_KEYS_MAX: usize = 2048;
 /// If the evidence of a collection reaches back less than this, as for a busy queue, a removal only widens its gap.
 const BUSY_MILLIS: u64 = 10_000;
 
-/// Whether nodes keep and exchange evidence at this level.
-pub(crate) fn is_kept(level: ClusterLevel) -> bool {
-    level.has(Feature::Evidence)
-}
-
 /// Records that a tombstone or an expired version is removed for good.
-pub(crate) fn record_in(
-    cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
-    key: &Key,
-    stamp: Stamp,
-) -> Result<(), StorageError> {
+pub(crate) fn record_in(cx: &mut Context<impl Storage>, key: &Key, stamp: Stamp) -> Result<(), StorageError> {
     cx.replica.note_watermark(stamp);
-    record(&mut cx.store, level, key, stamp)
+    if cx.replica.bounds().keeps_evidence {
+        return record(&mut cx.store, key, stamp);
+    }
+    evidence::widen(&mut cx.store, Gaps { unrecorded: stamp, ..Gaps::default() })?;
+    raise_watermark(&mut cx.store, key, stamp)
 }
 
 /// Stores the evidence of such a version, and raises its GC watermark.
-fn record(
-    store: &mut impl Storage,
-    level: ClusterLevel,
-    key: &Key,
-    stamp: Stamp,
-) -> Result<(), StorageError> {
-    if is_kept(level) {
-        let hash = KeyHash::of(key);
-        let is_busy = stamp.millis < evidence::own_gap(store, hash)?.millis + BUSY_MILLIS;
-        evidence::add(
-            store,
-            hash.gap().filter(|_| is_busy && key.row_part().is_some()).unwrap_or(hash),
-            stamp,
-        )?;
-    }
+fn record(store: &mut impl Storage, key: &Key, stamp: Stamp) -> Result<(), StorageError> {
+    let hash = KeyHash::of(key);
+    let is_busy = stamp.millis < evidence::own_gap(store, hash)?.millis + BUSY_MILLIS;
+    evidence::add(store, hash.gap().filter(|_| is_busy && key.row_part().is_some()).unwrap_or(hash), stamp)?;
     raise_watermark(store, key, stamp)
 }
 

@@ -193,9 +193,9 @@ fn removed_elements_displace_no_evidence_of_other_keys_and_their_gap_reaches_pee
     for pause in [1, 1000] {
         let (mut store, mut peer, queue) = (store_with([]), store_with([]), key("queue"));
         let item = |number: u64| (queue.row(b'l', &number.to_be_bytes()), at(100_000 + number * pause));
-        record(&mut store, ClusterLevel::LATEST, &queue, at(5)).unwrap();
+        record(&mut store, &queue, at(5)).unwrap();
         for (key, stamp) in (0..2000).map(item) {
-            record(&mut store, ClusterLevel::LATEST, &key, stamp).unwrap();
+            record(&mut store, &key, stamp).unwrap();
         }
         let gaps = copy(&store, &mut peer).gaps;
 

@@ -95,7 +95,7 @@ struct PeerState {
     arrived: Instant,
     /// The milliseconds of its hybrid clock. It follows this node's clock, unless that is too far ahead.
     clock: u64,
-    /// The time on its wall clock at `arrived`, if its cluster level tells that.
+    /// The time on its wall clock at `arrived`.
     wall: WallTime,
     boot_count: u64,
     run: u64,
@@ -135,8 +135,8 @@ impl Handshakes {
     pub fn new(timing: Timing, policies: u64, rng: &mut impl Rng) -> Handshakes {
         Handshakes {
             timing,
-            policies,
-            level: ClusterLevel::FIRST,
+            policies: Handshakes::digest_of(policies, ClusterLevel::OLDEST),
+            level: ClusterLevel::OLDEST,
             run: rng.next_u64(),
             handshake_id: rng.next_u64(),
             draws: 0,
@@ -250,7 +250,7 @@ impl Handshakes {
         self.has_news = true;
         if is_new {
             handshake.asking = None;
-            if self.level_in(policies).is_none() {
+            if !self.has_policies_in(policies) {
                 let text =
                     format!("{from} has other policies or placement rules, so no data is replicated with it");
                 cx.out.event(Level::Warn, "policies-differ", text);
@@ -511,7 +511,7 @@ impl Handshakes {
                 ^ u64::from(cx.membership.awaits_former_members()),
             quorum: cx.membership.quorum().digest,
             policies: self.policies,
-            clock: self.told_clock(cx),
+            clock: cx.replica.clock().told(cx.now),
             has_unconfirmed: cx.replica.has_unconfirmed(),
             origin: cx.replica.origin(),
             seen: DotDigest::of(cx.replica.seen(), &open),

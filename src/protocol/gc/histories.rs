@@ -6,7 +6,7 @@
 use std::collections::BTreeSet;
 
 use super::evidence;
-use crate::model::{ClusterLevel, Dot, DotSet, Feature, Key, Row, Strategy, Version};
+use crate::model::{Dot, DotSet, Key, Row, Strategy, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::storage::rows::{self, Record};
@@ -20,7 +20,6 @@ const INDEXED_MAX: usize = 1024;
 /// without remaining ancestors are removed from the index, unless the history ends with them.
 pub(super) fn truncate(
     cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
     key: &Key,
     dots: &[Dot],
     twice: &DotSet,
@@ -33,21 +32,20 @@ pub(super) fn truncate(
         // An index entry without a version was left behind when a corrupt record was replaced.
         None => twice.contains(**dot) || row.version(**dot).is_none(),
     };
-    if !level.has(Feature::CollectedHistories) || !dag.is_deleted() {
+    if !dag.is_deleted() {
         let mut batch = Batch::default();
         for dot in dots.iter().filter(is_bare) {
             batch.remove(Table::GcCandidates, rows::encode_dot(*dot));
         }
         cx.store.apply(batch)?;
     }
-    remove(cx, level, key, &row, &gone)
+    remove(cx, key, &row, &gone)
 }
 
 /// Removes the row of a deleted history if `may_go` holds for all its versions. Returns their number. A version with a timestamp far
 /// ahead stays until it is in the cut of a peer, `elsewhere`.
 pub(super) fn drop_deleted(
     cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
     key: &Key,
     elsewhere: &DotSet,
     may_go: impl Fn(Dot) -> bool,
@@ -61,29 +59,27 @@ pub(super) fn drop_deleted(
         return Ok(0);
     }
     let dag = history::dag(&row.versions, cx.replica.seen());
-    // Earlier releases keep a row with several deletes, and would hand it back.
-    if !dag.is_deleted() || dag.heads().len() > 1 && !level.has(Feature::FreedHistories) {
+    if !dag.is_deleted() {
         return Ok(0);
     }
-    remove(cx, level, key, &row, &row.versions.iter().map(|version| version.dot).collect())
+    remove(cx, key, &row, &row.versions.iter().map(|version| version.dot).collect())
 }
 
 /// Records the delete of a history that is in the GC cut, and far ahead of the clock. A new member adopts the cut, and may never
 /// receive the delete. Its next write must still be the later one (regression `history_deleted_in_the_future_and_a_new_member`).
 pub(super) fn record_far_delete(
     cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
     key: &Key,
     in_cut: &[Dot],
 ) -> Result<(), StorageError> {
-    if !level.has(Feature::CollectedHistories) || cx.membership.count() == 1 {
+    if cx.membership.count() == 1 {
         return Ok(());
     }
     let record = rows::recent(&cx.store, key)?;
     let is_due = |it: &&Version| in_cut.contains(&it.dot) && cx.replica.clock().is_far(it.stamp, cx.now);
     let deletes = record.versions().iter().filter(|it| it.deletes_history()).filter(is_due);
     match deletes.map(|delete| delete.stamp).max() {
-        Some(stamp) if history::is_deleted(record.versions()) => evidence::record_in(cx, level, key, stamp),
+        Some(stamp) if history::is_deleted(record.versions()) => evidence::record_in(cx, key, stamp),
         _ => Ok(()),
     }
 }
@@ -91,23 +87,18 @@ pub(super) fn record_far_delete(
 /// Removes the edits below the delete of a history without waiting for any member, as a tombstone replaces its value.
 ///
 /// No view and no fingerprint depends on them. A member that forks below the delete has the ancestors of its branch, and a repair fetches these.
-pub(crate) fn free_deleted(
-    cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
-    key: &Key,
-) -> Result<(), StorageError> {
+pub(crate) fn free_deleted(cx: &mut Context<impl Storage>, key: &Key) -> Result<(), StorageError> {
     if !history::is_deleted(rows::recent(&cx.store, key)?.versions()) {
         return Ok(());
     }
     let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(()) };
-    let freed = remove(cx, level, key, &row, &history::past(&row.versions))?;
+    let freed = remove(cx, key, &row, &history::past(&row.versions))?;
     cx.out.count("transactions_truncated", freed);
     Ok(())
 }
 
 fn remove(
     cx: &mut Context<impl Storage>,
-    level: ClusterLevel,
     key: &Key,
     row: &Row,
     gone: &BTreeSet<Dot>,
@@ -118,10 +109,8 @@ fn remove(
     let (removed, versions): (Vec<Version>, _) =
         row.versions.iter().cloned().partition(|it| gone.contains(&it.dot));
     let last_delete = removed.iter().filter(|it| it.deletes_history()).map(|it| it.stamp).max();
-    if let Some(stamp) = last_delete
-        .filter(|stamp| level.has(Feature::CollectedHistories) && !cx.replica.clock().is_far(*stamp, cx.now))
-    {
-        evidence::record_in(cx, level, key, stamp)?;
+    if let Some(stamp) = last_delete.filter(|stamp| !cx.replica.clock().is_far(*stamp, cx.now)) {
+        evidence::record_in(cx, key, stamp)?;
     }
     cx.replica.set_row(&mut cx.store, key, &Row { versions }, &row.versions)?;
     Ok(removed.len() as u64)
@@ -133,7 +122,7 @@ fn final_deletes(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
     versions.iter().filter(move |version| is_deleted && version.deletes_history()).map(|version| version.dot)
 }
 
-/// The versions that an earlier release or a lower cluster level has taken out of the collector's index, although they can go.
+/// The versions that an earlier release has taken out of the collector's index, although they can go.
 pub(crate) fn left_behind(versions: &[Version]) -> impl Iterator<Item = Dot> + '_ {
     final_deletes(versions).chain(history::stray_notes(versions))
 }

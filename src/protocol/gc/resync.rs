@@ -107,7 +107,7 @@ struct Running {
     parts: PartQueue,
     nonce: u64,
     asking: Asking,
-    /// `None` below cluster level 3.
+    /// `None` until the first evidence has arrived.
     copied: Option<Copied>,
     /// Number of versions that stay although the evidence does not reach back to them.
     unknown: u64,
@@ -285,17 +285,13 @@ impl Resync {
     pub fn on_gc_watermarks(
         &mut self,
         cx: &mut Context<impl Storage>,
-        handshakes: &mut Handshakes,
         from: &NodeId,
         GcWatermarks { nonce, chunks, is_last }: GcWatermarks,
     ) -> Result<(), StorageError> {
         let silence_max = self.timing.silence_max;
         let Some(running) = self.expecting(from, nonce) else { return Ok(()) };
         let Question::Horizons { after } = &mut running.question else { return Ok(()) };
-        let has_evidence = evidence::is_kept(handshakes.level());
-        if has_evidence {
-            rows::evidence::begin(&mut cx.store)?;
-        }
+        rows::evidence::begin(&mut cx.store)?;
         let mut batch = Batch::default();
         for (chunk, stamp) in chunks.iter().filter(|(chunk, _)| *chunk < rows::CHUNKS) {
             if stamp.millis <= Stamp::MILLIS_MAX && rows::gc_watermark(&cx.store, *chunk)? < *stamp {
@@ -310,12 +306,11 @@ impl Resync {
                 running.go_on(cx, silence_max);
                 Ok(())
             }
-            _ if has_evidence => {
+            _ => {
                 running.question = Question::Evidence { after: None };
                 running.go_on(cx, silence_max);
                 Ok(())
             }
-            _ => self.ask_from(cx, handshakes, FIRST),
         }
     }
 
@@ -544,7 +539,7 @@ impl Resync {
         handshakes: &mut Handshakes,
     ) -> Result<(), StorageError> {
         let mut removal = self.removal.take().expect("the caller has just found it");
-        let is_done = removal.step(cx, handshakes.level())?;
+        let is_done = removal.step(cx)?;
         self.reference = Some(removal.peer.clone());
         if !is_done {
             self.removal = Some(removal);

@@ -40,8 +40,6 @@ pub(crate) struct GcHindrances {
     pub is_reference: bool,
     /// A link carries bulk data. A collection ends all handshakes, so that data would have to cross again.
     pub has_bulk: bool,
-    /// The level is about to allow evidence of deletes (regression `collection_while_the_level_awaits_a_seed`).
-    pub awaits_evidence: bool,
     /// A sync session has yet to bring a part of a fork (regression `stale_write_beside_a_delete_misses_one_node`), or to spread
     /// a late delete (`late_delete_of_a_history_misses_a_member`).
     pub awaits_session: bool,
@@ -57,7 +55,7 @@ pub(crate) fn must_wait(hindrances: GcHindrances, is_urgent: bool) -> bool {
     if is_urgent {
         return false;
     }
-    hindrances.has_bulk || hindrances.awaits_evidence || hindrances.awaits_session
+    hindrances.has_bulk || hindrances.awaits_session
 }
 
 #[cfg(test)]
@@ -91,7 +89,6 @@ mod tests {
             (none, false, false),
             (GcHindrances { is_reference: true, ..none }, true, true),
             (GcHindrances { has_bulk: true, ..none }, true, false),
-            (GcHindrances { awaits_evidence: true, ..none }, true, false),
             (GcHindrances { awaits_session: true, ..none }, true, false),
         ] {
             assert_eq!(must_wait(hindrances, false), usually, "{hindrances:?}");

@@ -8,7 +8,7 @@
 
 use super::merge::rank;
 use super::*;
-use crate::model::{ClusterLevel, Feature};
+use crate::model::ClusterLevel;
 
 /// Time for which a seed node that is no known member delays a higher level. It may belong to a cluster of an earlier
 /// release, but it may also be another name of a member, or never start.
@@ -65,21 +65,8 @@ impl Membership {
         let is_other = |member: &&Member| sender.is_none_or(|sender| sender.id != member.id);
         let others = || self.others().filter(is_other).chain(sender);
         let members = others().filter(|member| member.state <= MemberState::Down);
-        let laggards =
-            Vec::from_iter(members.map(|it| it.protocol).filter(|it| it.max < self.me.protocol.min));
-        // The highest level that a laggard has stored, if all of them can work at it.
-        let level = laggards.iter().map(|range| range.min).max()?;
-        let level = laggards.iter().map(|range| range.max).fold(level, u16::min);
-        // Even an empty store of this level has rows that earlier ones lack.
-        let is_possible = |level: &ClusterLevel| level.has(Feature::SortedRuns);
-        ClusterLevel::new(level).filter(is_possible).filter(|_| is_premature(self.me.protocol.min, others()))
-    }
-
-    /// Whether the cluster is below this level although no member holds it there. It only waits for seed nodes or confirmations.
-    pub(crate) fn is_rising_to(&self, level: ClusterLevel) -> bool {
-        let own = self.me.protocol;
-        let is_possible = (own.min + 1..=own.max).contains(&level.number());
-        is_possible && !self.others().any(|member| level.waits_for(member))
+        let level = members.map(|it| it.protocol.max).filter(|max| *max < self.me.protocol.min).min()?;
+        ClusterLevel::new(level).filter(|_| is_premature(self.me.protocol.min, others()))
     }
 
     /// Announces a new level of this node. The caller must store it in the same turn.

@@ -3,7 +3,7 @@
 use rand::Rng;
 
 use super::{Change, Replica};
-use crate::model::{ClusterLevel, Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
+use crate::model::{Dot, DotSet, Entry, Key, Lifetime, Now, Stamp, Version, WallTime};
 use crate::protocol::conflict::cell::stale::{self, CellPart};
 use crate::protocol::conflict::cell::{self, CellWriter};
 use crate::protocol::conflict::key_state::KeyState;
@@ -117,7 +117,6 @@ impl Replica {
     /// The tombstone that would have removed the `former` versions of an element.
     pub(crate) fn late_tombstone(
         &self,
-        level: ClusterLevel,
         now: Now,
         dot: Dot,
         key: &Key,
@@ -126,7 +125,7 @@ impl Replica {
     ) -> Version {
         let (policy, stamp) =
             (self.policy(key), former.iter().map(|old| old.stamp).max().unwrap_or_default());
-        if cell::is_written(policy, level, former, &Change::Tombstone) {
+        if cell::is_written(policy, former, &Change::Tombstone) {
             let writer = self.own_writes.writer(stamp, dot, author_joined);
             return cell::write(policy, self.key_state(now, former), writer, Change::Tombstone);
         }

@@ -196,7 +196,7 @@ impl Replica {
         let (policy, old, dot) = (self.policy(&entry.key), &entry.version, self.next_dot(rng));
         let replaced = std::slice::from_ref(old);
         let mut version = Change::Tombstone.into_version(now.wall, stamp, dot, old.author_joined);
-        if cell::is_written(policy, Feature::Cells.level(), replaced, &Change::Tombstone) {
+        if cell::is_written(policy, replaced, &Change::Tombstone) {
             let writer = self.own_writes.writer(stamp, dot, old.author_joined);
             version = cell::write(policy, self.key_state(now, replaced), writer, Change::Tombstone);
         } else {

@@ -6,12 +6,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use crate::model::{Dot, DotSet, Entry, Feature, Instant, Key, NodeId, Refusal, Reply, RequestId, Version};
+use crate::model::{Dot, DotSet, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId, Version};
 use crate::protocol::context::Context;
 use crate::protocol::membership::{Copies, Membership, Quorum};
 use crate::protocol::outbox::Outbox;
 use crate::protocol::questions::{Asking, OpenQuestion};
-use crate::protocol::replication::batching::{batches, is_spared, size};
+use crate::protocol::replication::batching::{batches, is_spared, knows_renewals, size};
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::push::WINDOW_BYTES_MAX;
 use crate::protocol::replication::reminders::{Reminder, ReminderFacts, reminder_for};
@@ -313,7 +313,7 @@ impl Acks {
         held: &BTreeSet<Dot>,
     ) {
         let link = ReminderFacts {
-            can_ask: cx.membership.me().has(Feature::Pipes),
+            can_ask: knows_renewals(cx),
             is_far: is_spared(cx, peer),
             is_link_unmeasured: cx.out.links.is_unmeasured(peer),
             ..ReminderFacts::default()

@@ -1,6 +1,6 @@
 //! The sizes and forms in which entries travel, in pushes and in streams.
 
-use crate::model::{Entry, Feature, Key, NodeId, Version};
+use crate::model::{Entry, Key, NodeId, ProtocolRange, Version};
 use crate::protocol::context::Context;
 
 /// Maximum size of the entries in one push or in one part of a stream step in bytes, so that it fits into a
@@ -12,8 +12,9 @@ pub(super) fn is_spared<S>(cx: &Context<S>, peer: &NodeId) -> bool {
     cx.out.links.is_far(peer) && knows_renewals(cx)
 }
 
+/// The replicas of partitions send whole versions only.
 pub(super) fn knows_renewals<S>(cx: &Context<S>) -> bool {
-    cx.membership.me().has(Feature::Pipes)
+    cx.membership.me().protocol != ProtocolRange::OF_REPLICA
 }
 
 /// Approximate size of an entry in a message in bytes.

@@ -15,6 +15,7 @@ const BOUNDS: Bounds = Bounds {
     members: 8,
     origins: 8,
     retired_origins: 8,
+    keeps_evidence: true,
 };
 
 fn up_to(last: u64) -> DotSet {

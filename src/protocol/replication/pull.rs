@@ -22,7 +22,7 @@ use std::time::Duration;
 
 use rand::{Rng, RngExt};
 
-use crate::model::{DotSet, Feature, Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::backoff::backoff;
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
@@ -450,7 +450,6 @@ impl Pulls {
     fn wait_for_links(&mut self, cx: &Context<impl Storage>, handshakes: &Handshakes) {
         let (now, links) = (cx.now.mono, &cx.out.links);
         let (mut coming, mut young) = (DotSet::default(), Vec::new());
-        let all_have_pipes = handshakes.level().has(Feature::Pipes);
         let news = |peer: &NodeId| {
             handshakes.seen_by(peer).map(|theirs| theirs.minus(cx.replica.seen())).unwrap_or_default()
         };
@@ -476,14 +475,14 @@ impl Pulls {
                 count => theirs.minus(&coming).count() * 2 < count,
             };
             // A step outside the pipe would time out on a thin link, and be sent again.
-            let awaits_pipe = all_have_pipes && links.was_neighbour(peer) && !links.reaches(peer);
+            let awaits_pipe = links.was_neighbour(peer) && !links.reaches(peer);
             if is_held
                 || awaits_pipe
                 || links.is_cut_off(peer)
                 || !(coming.is_empty() && young.is_empty()) && is_same(news(peer))
             {
                 (pull.look_at, pull.retry_at) = (Some(now + SLOW_AFTER), None);
-            } else if all_have_pipes && links.is_opening(peer) && cx.membership.reachable().contains(peer) {
+            } else if links.is_opening(peer) && cx.membership.reachable().contains(peer) {
                 // The first handshake can be one round trip ahead of the first pipe.
                 (pull.look_at, pull.retry_at) = (Some(now + GAP_PATIENCE), None);
             }

@@ -2,7 +2,7 @@
 
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ReminderFacts {
-    /// The cluster level has the message that only asks for a confirmation.
+    /// The replica may only ask for a confirmation. That of a partition does not.
     pub can_ask: bool,
     /// The peer is far, and gets the bytes from a push, a hub or a stream.
     pub is_far: bool,
@@ -43,7 +43,7 @@ mod tests {
     #[test]
     fn only_a_small_current_value_crosses_a_near_link_again() {
         let near = ReminderFacts::default();
-        for (write, at_an_old_level, today) in [
+        for (write, in_a_partition, elsewhere) in [
             (near, Push, Push),
             (ReminderFacts { is_far: true, ..near }, Ask, Ask),
             (ReminderFacts { is_link_unmeasured: true, ..near }, Push, Ask),
@@ -51,8 +51,8 @@ mod tests {
             (ReminderFacts { is_replaced: true, ..near }, Nothing, Ask),
             (ReminderFacts { is_replaced: true, is_far: true, ..near }, Nothing, Ask),
         ] {
-            assert_eq!(reminder_for(write), at_an_old_level, "{write:?}");
-            assert_eq!(reminder_for(ReminderFacts { can_ask: true, ..write }), today, "{write:?}");
+            assert_eq!(reminder_for(write), in_a_partition, "{write:?}");
+            assert_eq!(reminder_for(ReminderFacts { can_ask: true, ..write }), elsewhere, "{write:?}");
         }
     }
 }

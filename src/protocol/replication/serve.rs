@@ -19,7 +19,7 @@ use std::collections::BTreeSet;
 
 use rand::Rng;
 
-use crate::model::{ClusterLevel, Dot, DotSet, Entry, Feature, Key, LogPosition, NodeId, Version};
+use crate::model::{Dot, DotSet, Entry, Key, LogPosition, NodeId, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
@@ -62,20 +62,6 @@ struct StepContent {
     ahead: BTreeSet<Dot>,
 }
 
-/// Answers a pull of a peer that has seen `known`. Returns the keys of records that fail their checksums. The caller
-/// must move these records to quarantine before it answers the next pull.
-///
-/// # Errors
-/// The disk is broken.
-pub fn on_pull(
-    cx: &mut Context<impl Storage>,
-    from: &NodeId,
-    pull: &Pull,
-    known: &DotSet,
-) -> Result<Vec<Key>, StorageError> {
-    on_pull_at(ClusterLevel::FIRST, cx, from, pull, known, None).map(|(corrupt, _)| corrupt)
-}
-
 /// Sends the renewals of the next step in their short form, unless the log was offered up to there. Returns whether there were any.
 /// The step itself then waits for the next pull, and brings only those that the peer could not complete.
 pub(crate) fn offer_renewals(
@@ -111,9 +97,9 @@ pub(crate) fn put_off(cx: &mut Context<impl Storage>, from: &NodeId, pull: &Pull
     cx.out.send(from, Message::StepEnd(end));
 }
 
-/// Answers a pull at this cluster level. Also returns whether the stream ends.
-pub(crate) fn on_pull_at(
-    level: ClusterLevel,
+/// Answers a pull of a peer that has seen `known`. Returns the keys of records that fail their checksums, and whether the stream
+/// ends. The caller must move these records to quarantine before it answers the next pull.
+pub(crate) fn on_pull(
     cx: &mut Context<impl Storage>,
     from: &NodeId,
     pull: &Pull,
@@ -135,7 +121,7 @@ pub(crate) fn on_pull_at(
         cx.out.send(from, Message::Step(StepPart { request, answer, part, entries }));
     }
     let retired = seen.as_ref().map_or(0, |seen| seen.retired().below);
-    if retired > 0 && level.has(Feature::RetiredRanges) {
+    if retired > 0 {
         let mut ranges = DotSet::default();
         let all = rows::retired_ranges(&cx.store, retired)?;
         let latest = all.iter().skip(all.run_count().saturating_sub(RETIRED_RANGES_MAX));

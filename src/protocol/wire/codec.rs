@@ -35,7 +35,7 @@ pub(crate) const BUNDLED_MAX: usize = 64;
 pub const PROTOCOL_VERSION: u16 = 1;
 /// The cluster levels that this build supports.
 pub const PROTOCOL: ProtocolRange =
-    ProtocolRange { min: ClusterLevel::FIRST.number(), max: ClusterLevel::LATEST.number() };
+    ProtocolRange { min: ClusterLevel::OLDEST.number(), max: ClusterLevel::LATEST.number() };
 
 const MAGIC: [u8; 4] = *b"RKNT";
 const CODEC_BINCODE_FIXED: u8 = 1;

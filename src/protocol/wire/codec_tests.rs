@@ -566,8 +566,8 @@ fn an_offer_keeps_its_bytes() {
         &n(5),
     ];
     assert_eq!(
-        payload(&Message::Offer(Box::new(note))),
-        [&41_u32.to_le_bytes()[..], &parts.concat()].concat()
+        payload(&Message::RankedOffer(Box::new(note), crate::model::ranking::Burden::Metered)),
+        [&46_u32.to_le_bytes()[..], &parts.concat(), &4_u32.to_le_bytes()].concat()
     );
 }
 
@@ -863,17 +863,4 @@ fn only_a_piece_without_content_overtakes_data() {
             crate::model::keeper::CallPiece { ticket, writes, bytes: bytes.into(), ..Default::default() };
         assert_eq!(role(&encode(&Message::Call(Box::new(piece)), 0).unwrap()[0]), expected);
     }
-}
-
-#[test]
-fn the_offer_of_the_ninth_level_keeps_its_bytes() {
-    let note = Box::new(crate::protocol::wire::message::OfferNote {
-        boot_count: 1,
-        number: 2,
-        offer: None,
-        confirms: None,
-    });
-    let plain = payload(&Message::Offer(note.clone()));
-    let ranked = payload(&Message::RankedOffer(note, crate::model::ranking::Burden::Metered));
-    assert_eq!(ranked, [&[46, 0, 0, 0], &plain[4..], &[4, 0, 0, 0]].concat());
 }

@@ -82,39 +82,39 @@ pub enum Message {
     ForwardedRequest(ForwardedRequest),
     /// The reply to a forwarded request.
     ForwardedReply(ForwardedReply),
-    /// Asks for a part of the receiver's GC evidence before a resync. From cluster level 3 on.
+    /// Asks for a part of the receiver's GC evidence before a resync.
     EvidenceRequest(EvidenceRequest),
     /// The reply to a request for GC evidence.
     Evidence(Evidence),
-    /// Notices for the receiver's clients. From cluster level 3 on.
+    /// Notices for the receiver's clients.
     NoticeBatch(NoticeBatch),
     /// The reply to a batch of notices.
     NoticeReceipt(NoticeReceipt),
-    /// Two or more of [`Message::Partition`], in order. From cluster level 3 on.
+    /// Two or more of [`Message::Partition`], in order.
     Bundle(Vec<Message>),
-    /// The sum of the digests of all partitions that the sender shares with the receiver. From cluster level 3 on.
+    /// The sum of the digests of all partitions that the sender shares with the receiver.
     SharedDigest(u64),
     /// The reply to a shared digest that differs: the digest of each shared partition.
     PartitionDigests(Vec<(PartitionId, u64)>),
-    /// A partition has changed since the receiver last read its changes. From cluster level 3 on.
+    /// A partition has changed since the receiver last read its changes.
     PartitionChanged,
-    /// A part of the last step of a stream. From cluster level 4 on.
+    /// A part of the last step of a stream.
     RetiredRanges(RetiredRanges),
-    /// The votes of a poll that the sender has decided. From cluster level 4 on.
+    /// The votes of a poll that the sender has decided.
     VoteCount(Box<VoteCount>),
-    /// The sender's offer to Sentinel clients. From cluster level 5 on.
-    Offer(Box<OfferNote>),
-    /// A push of a new deadline, without the value. From cluster level 5 on.
+    /// Nodes below cluster level 9 had another form of [`Message::RankedOffer`].
+    Offer(crate::model::Vacant),
+    /// A push of a new deadline, without the value.
     Renewal(Box<Renewal>),
-    /// Asks for a confirmation of dots that the receiver gets from a hub, or has already. From cluster level 5 on.
+    /// Asks for a confirmation of dots that the receiver gets from a hub, or has already.
     DurableRequest(DotSet),
-    /// A piece of a call or of its answer. From cluster level 7 on.
+    /// A piece of a call or of its answer.
     Call(Box<CallPiece>),
-    /// Claims or grants the role of the keeper. From cluster level 7 on.
+    /// Claims or grants the role of the keeper.
     Claim(Box<ClaimNote>),
-    /// Takes the place of [`Message::Offer`] from cluster level 9 on.
+    /// The sender's offer to Sentinel clients, and its burden.
     RankedOffer(Box<OfferNote>, Burden),
-    /// The sender's wall clock, and the damage of its rows. From cluster level 10 on.
+    /// The sender's wall clock, and the damage of its rows.
     Checkup(Box<CheckupNote>),
     /// Takes the place of [`Message::VoteReply`] for a member that has a value, from cluster level 11 on.
     ValueVote(VoteReply, ValueDigest),
@@ -396,7 +396,7 @@ pub struct Dots {
 /// A message that is only valid within the handshake it was sent in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Data {
-    /// Sum of the handshake ids of both nodes. From cluster level 4 on, the state of the sender's replica flips its top bits.
+    /// Sum of the handshake ids of both nodes. The state of the sender's replica flips its top bits.
     pub handshake: u64,
     /// Digest of the quorum as the sender knows it.
     pub quorum: u64,

@@ -79,9 +79,6 @@ async fn view(shared: &RedisShared, reached_at: Option<&Address>) -> Result<Sent
     {
         offer.address = address.clone();
     }
-    if view.lacks_level {
-        return Err("ERR SENTINEL needs cluster level 5; see `reknit status`".into());
-    }
     Ok(view)
 }
 

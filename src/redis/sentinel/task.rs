@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use super::choice::NodeChoice;
 use crate::model::offer::RedisOffer;
-use crate::model::{Address, Feature, Intake, Member, Mode};
+use crate::model::{Address, Intake, Member, Mode};
 use crate::redis::sentinel_state::{SWITCH_CHANNEL, SentinelView, host_and_port};
 use crate::redis::shared::RedisShared;
 use crate::store::StoreError;
@@ -65,18 +65,17 @@ impl<'a> SentinelTask<'a> {
         choice.own.was_asked = was_asked;
         let (told, is_ready) = (choice.own.clone(), store.is_ready().await?);
         let table = store.offer(Some(told.clone())).await?;
-        let lacks_level = !table.me.has(Feature::Offers) && !table.peers.is_empty();
         // If all nodes are full, clients still need one to read and to delete.
         let gives_way = table.intake != Intake::Everything && table.has_peer_with_room;
         let is_ready = is_ready && !self.shared.sentinel.refuses_writes();
-        choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way && !lacks_level;
+        choice.own.is_ready = is_ready && table.mode == Mode::Normal && !gives_way;
         if told.is_ready && !choice.own.is_ready && self.shared.sentinel.has_own_clients() {
             // The peers follow the offer, and the node refuses writes already.
             super::hand_over::await_peers(self.shared).await;
         }
         choice.burdens = table.burdens;
         let must_dismiss = choice.step(store.uptime(), table.peers);
-        self.show(lacks_level, table.intake);
+        self.show(table.intake);
         if must_dismiss {
             tracing::info!(
                 event = "sentinel-dismissal",
@@ -91,7 +90,7 @@ impl<'a> SentinelTask<'a> {
     }
 
     /// Gives the choice to commands and subscribers.
-    fn show(&mut self, lacks_level: bool, intake: Intake) {
+    fn show(&mut self, intake: Intake) {
         let SentinelTask { shared, choice, last_named } = self;
         let others = choice.offers().filter(|(id, offer)| **id != choice.me && offer.zone == choice.own.zone);
         shared.sentinel.view.send_replace(SentinelView {
@@ -104,7 +103,6 @@ impl<'a> SentinelTask<'a> {
                 .map(|(id, offer)| (id.clone(), offer.map(|it| it.address.clone())))
                 .collect(),
             was_asked: choice.own.was_asked,
-            lacks_level,
             intake,
         });
         let Some((id, RedisOffer { address, .. })) = choice.named() else { return };

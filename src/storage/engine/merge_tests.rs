@@ -2,7 +2,7 @@ use rand::{Rng, RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::*;
-use crate::model::{ClusterLevel, PartitionId};
+use crate::model::PartitionId;
 use crate::storage::engine::Engine;
 use crate::storage::engine::shared_file::SharedDisk;
 use crate::storage::format::{self, Format};
@@ -39,7 +39,7 @@ fn assert_same(rng: &mut ChaCha8Rng, stores: [&dyn Read; 2], partition: Partitio
 }
 
 /// Makes scattered changes, with restarts. Returns the most runs, and the targets of the merges that were seen unfinished.
-fn churn(level: ClusterLevel, partition: PartitionId, turns: usize) -> (usize, Vec<u64>) {
+fn churn(format: Format, partition: PartitionId, turns: usize) -> (usize, Vec<u64>) {
     let (disk, rng) = (SharedDisk::default(), &mut ChaCha8Rng::seed_from_u64(partition.0));
     let (mut engine, mut model, mut seen) =
         (Engine::open_in(&disk).unwrap(), Memory::default(), (0, Vec::new()));
@@ -59,7 +59,7 @@ fn churn(level: ClusterLevel, partition: PartitionId, turns: usize) -> (usize, V
             value: body.as_deref(),
         });
         let mut batch = placed(partition, batch);
-        format::put(&mut batch, Format::of(level));
+        format::put(&mut batch, format);
         model.apply(batch.clone()).unwrap();
         engine.apply(batch).and_then(|()| engine.persist()).and_then(|_| engine.regain_space()).unwrap();
         if rng.random_bool(0.1) {
@@ -79,7 +79,7 @@ fn churn(level: ClusterLevel, partition: PartitionId, turns: usize) -> (usize, V
     }
     assert_eq!(
         engine.store.database().table_names().unwrap().contains(&"pieces".into()),
-        level >= ClusterLevel::SIXTH
+        format >= Format::SORTED_RUNS
     );
     seen
 }
@@ -87,7 +87,7 @@ fn churn(level: ClusterLevel, partition: PartitionId, turns: usize) -> (usize, V
 #[test]
 fn runs_and_pieces_show_what_the_model_shows_while_they_are_merged() {
     for partition in [PartitionId::UNPLACED, PartitionId(7)] {
-        let (runs, targets) = churn(ClusterLevel::SIXTH, partition, 260);
+        let (runs, targets) = churn(Format::SORTED_RUNS, partition, 260);
 
         assert!((INPUTS_MIN..5 * INPUTS_MIN).contains(&runs), "{runs} runs");
         assert!(targets.contains(&BASE), "{targets:?}");
@@ -96,5 +96,5 @@ fn runs_and_pieces_show_what_the_model_shows_while_they_are_merged() {
 
 #[test]
 fn a_store_that_an_earlier_release_may_open_has_only_blocks() {
-    assert_eq!(churn(ClusterLevel::FIFTH, PartitionId::UNPLACED, 20).0, 0);
+    assert_eq!(churn(Format::new(6).unwrap(), PartitionId::UNPLACED, 20).0, 0);
 }

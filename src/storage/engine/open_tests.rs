@@ -117,7 +117,7 @@ fn are_plain(disk: &SharedDisk, records: u64) -> Vec<bool> {
 fn an_earlier_release_can_read_the_log_up_to_the_format_that_it_refuses() {
     let disk = SharedDisk::default();
     let mut engine = Engine::open_in(&disk).unwrap();
-    for level in [ClusterLevel::TENTH, ClusterLevel::ELEVENTH, ClusterLevel::ELEVENTH] {
+    for level in [ClusterLevel::OLDEST, ClusterLevel::ELEVENTH, ClusterLevel::ELEVENTH] {
         store_format(&mut engine, level);
     }
     drop(engine);
@@ -137,7 +137,7 @@ fn checked_records_are_flushed_at_once_if_the_format_falls() {
     store_format(&mut engine, ClusterLevel::ELEVENTH);
     assert_eq!(engine.store.flushed().unwrap(), Some(0));
 
-    store_format(&mut engine, ClusterLevel::TENTH);
+    store_format(&mut engine, ClusterLevel::OLDEST);
 
     assert_eq!(engine.store.flushed().unwrap(), Some(2));
 }

@@ -19,7 +19,7 @@ use super::layer_writer::{LayerWriter, RowLayout};
 use super::merge::RunMerge;
 use super::row_cache::RowCache;
 use super::view::DurableView;
-use crate::model::Feature;
+use crate::storage::format::Format;
 use crate::storage::memory::is_empty;
 use crate::storage::rows::rebuilt;
 use crate::storage::{Batch, Range, RawRow, Read, StorageError, Table, format};
@@ -101,7 +101,7 @@ impl DurableState {
     /// This layout, unless an earlier release must still be able to read the store.
     pub fn allowed(&self, wanted: RowLayout) -> Result<RowLayout, StorageError> {
         match format::of(&Snapshot::new(self)) {
-            Ok(format) if format.level().has(Feature::SortedRuns) => Ok(wanted),
+            Ok(format) if format >= Format::SORTED_RUNS => Ok(wanted),
             Ok(_) | Err(StorageError::Format(_)) => Ok(RowLayout::Blocks),
             Err(error) => Err(error),
         }

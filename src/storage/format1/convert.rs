@@ -6,14 +6,12 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use super::{head, members, records};
-use crate::model::{Dot, DotSet, Entry, Feature, Key, Policies, Row, Stamp, Version};
+use crate::model::{Dot, DotSet, Entry, Key, Policies, Row, Stamp, Version};
 use crate::storage::format::{self, Format};
 use crate::storage::rows::cursor::Cursor;
 use crate::storage::rows::{self, ChangeLog};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
-/// Nodes at the first cluster level would not find the parents of converted transactions.
-const CONVERTED: Format = Format::of(Feature::ConvertedHistories.level());
 /// Number of rows that are read at a time. A row has up to 1 MiB.
 const READ_ROWS: usize = 64;
 /// The new store commits after at least this many bytes.
@@ -197,7 +195,7 @@ impl<S: Storage> Conversion<'_, S> {
             if rows::is_identity(Table::Meta, &name) {
                 let identity = members::identity(&row, is_filling).ok_or_else(|| damaged("the identity"))?;
                 self.state.stamp = self.state.stamp.max(identity.high_water);
-                rows::put_identity_in(&mut self.batch, &identity, CONVERTED);
+                rows::put_identity_in(&mut self.batch, &identity, Format::CONVERTED);
             }
             Ok(())
         })
@@ -215,7 +213,7 @@ impl<S: Storage> Conversion<'_, S> {
         self.log.save(&mut self.batch);
         let state = [&stamp.millis.to_be_bytes()[..], &stamp.counter.to_be_bytes(), &rows::encode_set(seen)];
         self.batch.put(Table::Meta, CONVERTED_STATE, state.concat());
-        format::put(&mut self.batch, CONVERTED);
+        format::put(&mut self.batch, Format::CONVERTED);
         self.commit()?;
         Ok(self.progress)
     }

@@ -1,6 +1,6 @@
 //! GC evidence: for each of the keys that were garbage-collected last, a hash of the key and the timestamp of its delete.
 //!
-//! The rows share [`Table::GcWatermarks`] with the watermarks, and exist from cluster level 3 on. Each group of keys has a
+//! The rows share [`Table::GcWatermarks`] with the watermarks. Each group of keys has a
 //! limit of its own. A partition contains whole groups, so the partitions of a rule together stay within the same limit.
 //! Under a rule with tags, each partition has keys of all groups, and the limit holds for each.
 //!

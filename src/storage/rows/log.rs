@@ -45,6 +45,11 @@ pub struct ChangeLog {
 }
 
 impl ChangeLog {
+    /// Lets large values lie apart. Only a running node may, because the disk may still have an old format.
+    pub(crate) fn keeping_values_apart(self) -> ChangeLog {
+        ChangeLog { keeps_values_apart: true, ..self }
+    }
+
     /// Loads the end of the log.
     ///
     /// # Errors

@@ -22,8 +22,7 @@ fn key(number: u32) -> Key {
 impl SurveyedStore {
     fn new() -> SurveyedStore {
         let (store, mut log) = (Memory::default(), ChangeLog::default());
-        let mut chunks = Chunks::load(&store, FingerprintKey::new(b"")).unwrap();
-        chunks.save_outlooks();
+        let chunks = Chunks::load(&store, FingerprintKey::new(b"")).unwrap().saving_outlooks();
         log.keeps_values_apart = true;
         SurveyedStore(store, chunks, log)
     }

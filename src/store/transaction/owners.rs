@@ -8,7 +8,7 @@ use crate::collections::{
 };
 use crate::model::collection::{CollectionKind, LIFE, OWNER_BYTES_MAX, RANGES, STREAM_MARK};
 use crate::model::procedure::TurnReader;
-use crate::model::{Feature, Key, Refusal, Version, WallTime};
+use crate::model::{Key, Refusal, Version, WallTime};
 use crate::storage::partition::{self, PartitionReader};
 use crate::storage::{Range, RawRow, Read, StorageError, Table, rows};
 use crate::store::error::{Cause, StoreError};
@@ -233,7 +233,7 @@ impl<'a> KeyTransaction<'a> {
     /// Takes the deadline from an empty collection that gets an element. A delete or an eviction has left it to the elements that
     /// its node had not seen.
     pub(super) fn begin_anew(&mut self, key: &Key) -> Result<(), StoreError> {
-        if self.collections[key].stored.hides_elements() && !self.store.lacks(Feature::EvictedElements) {
+        if self.collections[key].stored.hides_elements() {
             // Its next deadline could otherwise reach a peer before the markers, and look like a renewal.
             let now = self.now().0;
             self.collections.get_mut(key).expect("it is open").began = now;

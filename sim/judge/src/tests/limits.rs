@@ -29,7 +29,7 @@ fn a_write_that_timed_out_may_appear_with_its_own_value() {
 fn a_lost_disk_excuses_only_the_writes_that_it_alone_had() {
     Story::lww().put(A, "v").wipe(A).settle().get(B, "").needs(Limit::DisksLost);
     Story::lww().put(A, "v").wipe(B).settle().get(B, "").breaks(Rule::Durable);
-    Story::lww().wipe(A).event(Event::Level(A, 10)).put(A, "v").settle().get(B, "").breaks(Rule::Durable);
+    Story::lww().wipe(A).put(A, "v").settle().get(B, "").breaks(Rule::Durable);
     Story::lww()
         .put(A, "v")
         .event(Event::Corrupted(A, bytes("other")))
@@ -95,8 +95,9 @@ fn an_undeleted_key_is_orphaned_only_without_evidence() {
     story(Story::lww(), C).breaks(Rule::Durable);
     story(Story::lww().without_evidence(), C).needs(Limit::OrphanedWithoutEvidence);
     story(Story::lww().without_evidence(), B).breaks(Rule::Durable);
-    story(Story::at_level(Policy::Lww, 2), C).needs(Limit::OrphanedBelow3);
-    story(Story::at_level(Policy::Lww, 2), B).breaks(Rule::Durable);
+    let old = || Story::lww().with(|settings| settings.has_old_deletes = true);
+    story(old(), C).needs(Limit::OrphanedBelow3);
+    story(old(), B).breaks(Rule::Durable);
 }
 
 #[test]
@@ -114,10 +115,6 @@ fn a_deleted_value_returns_only_after_a_documented_cause() {
 
     end(value_and_delete(Story::lww().without_evidence()).event(Event::Imported(C))).needs(Limit::OldImport);
     end(value_and_delete(Story::lww()).event(Event::Imported(C))).breaks(Rule::StaysDeleted);
-
-    end(value_and_delete(Story::at_level(Policy::Lww, 2)).event(Event::Imported(C)))
-        .needs(Limit::UndoneBelow3);
-    end(value_and_delete(Story::at_level(Policy::Lww, 2))).breaks(Rule::StaysDeleted);
 
     let removed = value_and_delete(Story::lww()).event(Event::Removed(C));
     end(removed.clone().event(Event::Corrupted(B, bytes("k")))).needs(Limit::CorruptCopy);
@@ -141,11 +138,8 @@ fn only_a_renewal_at_a_removed_member_may_be_lost() {
 }
 
 #[test]
-fn a_replaced_sibling_returns_only_below_level_4() {
-    let story =
-        |level| value_and_delete(Story::at_level(Policy::Siblings, level)).wipe(C).settle().get(A, "v");
-    story(3).needs(Limit::SiblingBelow4);
-    story(4).breaks(Rule::ContextReplaces);
+fn a_replaced_sibling_does_not_return() {
+    value_and_delete(Story::new(Policy::Siblings)).wipe(C).settle().get(A, "v").breaks(Rule::ContextReplaces);
 }
 
 #[test]
@@ -176,12 +170,8 @@ fn only_a_removed_member_replaces_the_unseen_increments_of_ended_processes() {
 }
 
 #[test]
-fn a_write_replaces_unseen_increments_only_below_level_3() {
-    let story = |level| {
-        Story::at_level(Policy::Counter, level).isolate(B).add(B, 1).put(A, "10").settle().get(A, "10")
-    };
-    story(2).needs(Limit::IncrementsBelow3);
-    story(3).breaks(Rule::Sum);
+fn a_write_leaves_the_increments_that_it_has_not_seen() {
+    Story::new(Policy::Counter).isolate(B).add(B, 1).put(A, "10").settle().get(A, "10").breaks(Rule::Sum);
 }
 
 #[test]
@@ -207,7 +197,6 @@ fn a_renewal_undoes_a_delete_only_where_it_writes_the_value_again() {
     let story = |story: Story| {
         story.put_on(A, "v", 3).isolate(B).delete(A).renew(B, seconds(900)).settle().get(A, "v")
     };
-    story(Story::at_level(Policy::Lww, 2)).needs(Limit::RenewalRewrites);
     story(Story::new(Policy::Siblings)).needs(Limit::RenewalRewrites);
     story(Story::lww()).breaks(Rule::StaysDeleted);
 }
@@ -227,11 +216,10 @@ fn a_renewed_collection_loses_elements_only_to_a_new_deadline_or_for_their_size(
 }
 
 #[test]
-fn a_stale_branch_wins_only_by_its_strategy_or_below_level_10() {
+fn a_stale_branch_wins_only_by_its_strategy() {
     let story =
         |story: Story| story.isolate(A).put(A, "stale").put_on(B, "confirmed", 2).settle().get(C, "stale");
     story(Story::new(Policy::History(Strategy::PreferLocal))).needs(Limit::StaleBranch);
-    story(Story::at_level(NETWORK, 8)).needs(Limit::StaleBranch);
     story(Story::new(NETWORK)).breaks(Rule::ConfirmedEdit);
 }
 

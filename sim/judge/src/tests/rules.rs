@@ -35,7 +35,8 @@ fn a_connected_node_gets_a_write_in_time() {
 
 #[test]
 fn a_node_shows_its_own_writes_of_placed_keys_while_all_are_connected() {
-    let story = Story::lww().event(Event::Placed { prefix: bytes(""), partitions: 1, is_everywhere: false }).wait(60);
+    let story =
+        Story::lww().event(Event::Placed { prefix: bytes(""), partitions: 1, is_everywhere: false }).wait(60);
     story.clone().put(A, "v").get(B, "").needs(Limit::StaleRead);
     story.clone().put(A, "v").isolate(C).get(A, "").needs(Limit::StaleRead);
     story.clone().put(A, "v").get(A, "").breaks(Rule::OwnWrites);

@@ -10,7 +10,6 @@ pub const A: usize = 0;
 pub const B: usize = 1;
 pub const C: usize = 2;
 pub const NETWORK: Policy = Policy::History(Strategy::PreferNetwork);
-const LATEST_LEVEL: u16 = 10;
 const EPOCH_MILLIS: i64 = 1_000_000_000;
 
 #[derive(Clone)]
@@ -31,14 +30,6 @@ pub fn seconds(count: u64) -> Lifetime {
 impl Story {
     /// A cluster whose only key `k` has this policy.
     pub fn new(policy: Policy) -> Story {
-        Story::at_level(policy, LATEST_LEVEL)
-    }
-
-    pub fn lww() -> Story {
-        Story::new(Policy::Lww)
-    }
-
-    pub fn at_level(policy: Policy, level: u16) -> Story {
         let settings = Settings {
             nodes: ["a", "b", "c"].map(String::from).into(),
             policies: vec![(bytes("k"), policy)],
@@ -51,9 +42,11 @@ impl Story {
             now: Duration::ZERO,
             offsets: [0; 3],
         };
-        [A, B, C]
-            .into_iter()
-            .fold(story, |story, node| story.event(Event::Started(node)).event(Event::Level(node, level)))
+        [A, B, C].into_iter().fold(story, |story, node| story.event(Event::Started(node)))
+    }
+
+    pub fn lww() -> Story {
+        Story::new(Policy::Lww)
     }
 
     pub fn with(mut self, change: impl FnOnce(&mut Settings)) -> Story {

@@ -8,7 +8,7 @@ use reknit::model::Labels;
 
 use crate::referee::loss_notes::CLOCK_ERROR_MAX;
 use crate::scenario::calls::CallKind;
-use crate::scenario::{Boundary, PlacementStep, Scenario, Step, Timed};
+use crate::scenario::{Boundary, PlacementStep, ProcessStep, Scenario, Step, Timed};
 
 /// Whether the cluster has a member at all times, and ends connected, with an owner for each placement rule.
 ///
@@ -19,6 +19,7 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     // New labels apply only from the next start of their node on. Until then, it has these.
     let mut former_labels: BTreeMap<&String, Option<&Labels>> = BTreeMap::new();
     let mut wiped = BTreeSet::new();
+    let mut seeds: BTreeMap<&String, &String> = BTreeMap::new();
     let mut copies = BTreeSet::new();
     let mut has_copy_exported = false;
     let (mut crashed, mut was_cut) = (BTreeSet::new(), false);
@@ -42,6 +43,9 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
         match &timed.step {
             Step::Wipe(node) | Step::Crash { node, boundary: Boundary::Damage } => _ = wiped.insert(node),
             Step::Copy { to, .. } => copies.extend(to),
+            Step::Process(node, ProcessStep::Set(name, value)) if name == "seed_nodes" => {
+                _ = seeds.insert(node, value)
+            }
             // A clone takes the identity of a cluster along, so the two clusters would rightly merge.
             Step::Clone { from, to } if copies.contains(from) != copies.contains(to) => return false,
             // The files of a larger disk may not fit.
@@ -78,7 +82,11 @@ pub(super) fn has_way_out(story: &Scenario) -> bool {
     let rules = story.placements().last().map_or(&[][..], |placement| placement.rules());
     let waits_for_good = !rules.is_empty() && members.len() == 1 && members.is_subset(&wiped);
     let has_owners = rules.iter().filter_map(|rule| rule.on.as_ref()).all(has_owner);
-    !waits_for_good && has_owners && are_connected(story, &members)
+    // A new node waits for good if its only seed node never starts.
+    let never_starts = |seed: &String| {
+        story.later.contains(seed) && !story.timeline.iter().any(|it| it.step == Step::Join(seed.clone()))
+    };
+    !waits_for_good && !seeds.into_values().any(never_starts) && has_owners && are_connected(story, &members)
 }
 
 /// Whether a changed story still has the deletes that let the data fit on a small disk.

@@ -295,7 +295,7 @@ impl Referee {
     }
 
     /// Whether a node holds its own put or delete of a key. The elements that it still lacks are concurrent with that.
-    /// Any version will do if the key never had elements, as below cluster level 7.
+    /// Any version will do if the key never had elements.
     fn has_replaced(&self, node: usize, owner: &Key) -> bool {
         let mut dots = self.keys.get(owner).into_iter().flat_map(|ledger| ledger.dots(node));
         let is_plain = self.ledgers_of(owner).all(|(row, ledger)| row == owner || ledger.versions.is_empty());

@@ -5,7 +5,8 @@ use std::time::Duration;
 use reknit::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
 use reknit::storage::memory::Memory;
 use reknit::storage::rows::{self, MemberRow};
-use reknit::storage::{Batch, Read, Table};
+use reknit::storage::{Batch, Read, Table, backup};
+use reknit::testing::golden;
 
 use super::Harness;
 use super::clients::ClientRequest;
@@ -13,7 +14,7 @@ use super::nodes::RestoredCopy;
 use crate::check::promises::APART;
 use crate::check::{Finding, Site};
 use crate::oracle::OpId;
-use crate::scenario::{Boundary, WriteOptions};
+use crate::scenario::{Boundary, CopySource, WriteOptions};
 use crate::world::order::{Order, restore_backup};
 use crate::world::requests;
 
@@ -50,17 +51,34 @@ impl Harness {
         self.send_request(at, node, ClientRequest::operator("import", request));
     }
 
-    /// Starts a second cluster from a backup of a node. Its seed nodes name only each other.
-    pub(super) fn order_copy(&mut self, at: Duration, from: &str, to: &[String], are_acquainted: bool) {
-        let source = self.record_disk_action(at, from, "backup");
+    /// Starts a second cluster from a backup. Its seed nodes name only each other.
+    pub(super) fn order_copy(
+        &mut self,
+        at: Duration,
+        from: &CopySource,
+        to: &[String],
+        are_acquainted: bool,
+    ) {
+        let rows = match from {
+            CopySource::Node(node) => {
+                let source = self.record_disk_action(at, node, "backup");
+                self.orders.push_back(Order::Export(source));
+                None
+            }
+            CopySource::Recorded(format) => {
+                let (file, mut restored) =
+                    (golden::read(&format!("format-{format}/alone/backup")), Memory::default());
+                backup::restore(&mut file.as_slice(), &mut restored).expect("recorded backups are intact");
+                Some(all_rows(&restored))
+            }
+        };
         let nodes: Vec<usize> = to.iter().map(|name| self.record_disk_action(at, name, "restore")).collect();
         let seeds: Vec<Address> =
             nodes.iter().map(|node| self.nodes[*node].settings.address.clone()).collect();
-        self.orders.push_back(Order::Export(source));
         for &number in &nodes {
             let node = &mut self.nodes[number];
             node.settings.seeds.clone_from(&seeds);
-            node.copy = Some(RestoredCopy { nodes: nodes.clone(), are_acquainted, rows: None });
+            node.copy = Some(RestoredCopy { nodes: nodes.clone(), are_acquainted, rows: rows.clone() });
             self.oracle.ignore(&node.name);
             self.orders.push_back(Order::Start(number));
         }
@@ -76,10 +94,7 @@ impl Harness {
             else {
                 continue;
             };
-            let mut batch = Batch::default();
-            for table in Table::ALL {
-                restored.tables().rows(table).iter().for_each(|(key, value)| batch.put(table, key, value));
-            }
+            let mut batch = all_rows(&restored);
             let others = copy.nodes.iter().filter(|other| copy.are_acquainted && **other != number);
             for (other, model) in others.map(|other| &self.nodes[*other].settings).zip(model.iter().cycle()) {
                 let member =
@@ -109,4 +124,12 @@ impl Harness {
         let orders: Vec<Order> = running.map(|node| Order::Crash(node, Boundary::BetweenTurns)).collect();
         self.orders.extend(orders);
     }
+}
+
+fn all_rows(disk: &Memory) -> Batch {
+    let mut batch = Batch::default();
+    for table in Table::ALL {
+        disk.tables().rows(table).iter().for_each(|(key, value)| batch.put(table, key, value));
+    }
+    batch
 }

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Reply, Request, Status};
+use reknit::model::{Reply, Request, Status};
 
 use super::Harness;
 use super::clock_bounds::clock_bounds;
@@ -128,7 +128,6 @@ impl Harness {
                 wall: self.now(number, at).wall.0.min(1 << 60) as i64,
                 settings: [node.settings.policies.digest(), node.placement.placement.digest()],
                 has_quarantine: !status.quarantined.is_empty(),
-                has_checkups: status.me.protocol.min >= ClusterLevel::TENTH.number(),
             });
         }
         let clocks = &self.scenario.clocks;

@@ -1,12 +1,11 @@
 //! Upgrades and rollbacks of nodes, and the check `LEVEL`.
 //!
-//! A node that is held at the first cluster level stands for release d5583f5: it sends the same messages.
+//! A node that is held at the oldest cluster level stands for the last release: it sends the same messages.
 
 use std::time::Duration;
 
 use reknit::model::ClusterLevel;
 use reknit::node::Event;
-use reknit::storage::{Batch, Table};
 
 use super::Harness;
 use super::nodes::NodePower;
@@ -37,20 +36,6 @@ impl Harness {
                 self.change_release(at, number, ClusterLevel::LATEST);
             }
         }
-    }
-
-    /// The rows with which an empty disk begins, if the run has releases below the level of such a disk. These begin at level 1
-    /// if they have a seed node, as the operator would hold a new node at the level of its cluster.
-    pub(super) fn disk_of_earlier_release(&self, node: usize) -> Option<Batch> {
-        let steps = self.scenario.timeline.iter().filter_map(|timed| timed.step.held_level());
-        let mut held = steps.chain(self.nodes.iter().map(|it| it.settings.level_max));
-        let has_earlier =
-            held.any(|level| level < ClusterLevel::OF_EMPTY_DISK) || self.scenario.sets("max_cluster_level");
-        let settings = &self.nodes[node].settings;
-        let has_earlier = has_earlier && settings.seeds.iter().any(|seed| *seed != settings.address);
-        let mut rows = Batch::default();
-        rows.put(Table::Meta, "format", (ClusterLevel::FIRST.number() + 1).to_be_bytes());
-        (has_earlier && self.witness.has_empty_disk(node) && self.nodes[node].copy.is_none()).then_some(rows)
     }
 
     /// Notes the release with which a node starts.
@@ -103,6 +88,6 @@ impl Harness {
 }
 
 /// The level in the event `level-raised`.
-pub(super) fn level_in(event: &Event) -> u16 {
+fn level_in(event: &Event) -> u16 {
     event.text.split([' ', ',']).find_map(|word| word.parse().ok()).expect("the event names its level")
 }

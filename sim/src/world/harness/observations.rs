@@ -53,8 +53,7 @@ impl Harness {
         sim_node.is_removed = sim_node.copy.is_some();
         let restored = sim_node.copy.as_mut().and_then(|copy| copy.rows.take());
         self.nodes[node].is_new |= self.witness.has_empty_disk(node);
-        let earlier = self.disk_of_earlier_release(node).filter(|_| !has_past);
-        self.witness_start(at, node, earlier.is_some());
+        self.witness_start(at, node);
         self.identities.start(self.seed, node, &self.nodes[node]);
         let SimNode { starts: start, name, settings, .. } = &self.nodes[node];
         let start = *start;
@@ -73,21 +72,45 @@ impl Harness {
         if self.is_last_and_knows_nobody(node) {
             // It would wait for a seed node for good, so the operator takes these out of its file.
             settings.seeds.clear();
+        } else if self.awaits_departed_seed(node) {
+            settings.seeds.retain(|seed| !self.node_at(seed).is_some_and(|seed| self.has_departed(seed)));
         }
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
-        NodeStart { settings, rng, past: past.or(restored).or(earlier) }
+        NodeStart { settings, rng, past: past.or(restored) }
     }
 
     /// Whether all other nodes have left, the disk of this one does not tell so, and it or its partitions would wait for them.
     fn is_last_and_knows_nobody(&self, node: usize) -> bool {
         let mut others = (0..self.nodes.len()).filter(|other| *other != node);
-        let is_gone =
-            |other: usize| self.nodes[other].power == NodePower::Left || self.nodes[other].leaves_at_once;
+        self.needs_its_seeds(node) && others.all(|other| self.is_lost_to(node, other))
+    }
+
+    /// Whether a seed node has left before it has met this node, and only new nodes remain.
+    fn awaits_departed_seed(&self, node: usize) -> bool {
+        let is_unfounded = |other: usize| {
+            self.has_departed(other)
+                || self.nodes[other].is_new
+                || self.nodes[other].power == NodePower::NeverStarted
+        };
+        let mut seeds = self.nodes[node].settings.seeds.iter().filter_map(|seed| self.node_at(seed));
+        self.needs_its_seeds(node)
+            && (0..self.nodes.len()).all(is_unfounded)
+            && seeds.any(|seed| seed != node && self.is_lost_to(node, seed))
+    }
+
+    fn needs_its_seeds(&self, node: usize) -> bool {
         let settings = &self.nodes[node].settings;
-        (self.oracle.has_rules() || !settings.seeds.contains(&settings.address))
-            && others.all(|other| is_gone(other) && !self.levels.known.contains(&(node, other)))
+        self.oracle.has_rules() || !settings.seeds.contains(&settings.address)
+    }
+
+    fn is_lost_to(&self, node: usize, other: usize) -> bool {
+        self.has_departed(other) && !self.levels.known.contains(&(node, other))
+    }
+
+    fn has_departed(&self, node: usize) -> bool {
+        self.nodes[node].power == NodePower::Left || self.nodes[node].leaves_at_once
     }
 
     /// Duration of the turn of a node that begins now.
@@ -477,7 +500,10 @@ impl Harness {
         self.lose_requests(at, node);
         for other in 0..self.nodes.len() {
             let waits = self.nodes[other].is_new && !self.nodes[other].settings.seeds.is_empty();
-            if waits && self.is_on(other) && self.is_last_and_knows_nobody(other) {
+            if waits
+                && self.is_on(other)
+                && (self.is_last_and_knows_nobody(other) || self.awaits_departed_seed(other))
+            {
                 self.orders.extend([Order::Crash(other, Boundary::BetweenTurns), Order::Start(other)]);
             }
         }

@@ -187,8 +187,7 @@ impl Harness {
                 | Step::Shared(_)
                 | Step::Clog(_)
                 | Step::Slow(..)
-                | Step::Downgrade(_)
-                | Step::Hold(..) => false,
+                | Step::Downgrade(_) => false,
                 _ => timed.at <= since,
             });
         let is_reliable = is_calm && self.links.counts.lost == 0;

@@ -47,7 +47,6 @@ impl Script {
                         cue.cue,
                         Cue::Step(
                             Step::Downgrade(_)
-                                | Step::Hold(..)
                                 | Step::Placement(_)
                                 | Step::Configure(..)
                                 | Step::Process(_, ProcessStep::Set(..))

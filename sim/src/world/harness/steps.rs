@@ -93,8 +93,7 @@ impl Harness {
             }
             Step::Mode { node, is_read_only } => self.set_mode(at, self.number(node), *is_read_only),
             Step::Upgrade(node) => self.change_release(at, self.number(node), ClusterLevel::LATEST),
-            Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::FIRST),
-            Step::Hold(node, level) => self.change_release(at, self.number(node), *level),
+            Step::Downgrade(node) => self.change_release(at, self.number(node), ClusterLevel::OLDEST),
             Step::Skew(node, millis) => self.change_clock(at, node, ClockStep::Skew(*millis)),
             Step::Jump(node, millis) => self.change_clock(at, node, ClockStep::Jump(*millis)),
             Step::Freeze(node) => self.change_clock(at, node, ClockStep::Freeze),

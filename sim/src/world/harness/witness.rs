@@ -7,7 +7,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{ClusterLevel, Key, Placement, Reply, Request};
+use reknit::model::{Key, Placement, Reply, Request};
 use reknit::node::Event as LoggedEvent;
 use reknit_judge::{Action, Context, Event, History, NewDisk, Operation};
 
@@ -131,7 +131,7 @@ impl Harness {
         self.witness_time(at);
     }
 
-    pub(super) fn witness_start(&mut self, at: Duration, node: usize, is_of_earlier_release: bool) {
+    pub(super) fn witness_start(&mut self, at: Duration, node: usize) {
         if self.has_sites() && self.witness.used_disks.is_empty() {
             self.witness_cuts(at);
         }
@@ -145,8 +145,6 @@ impl Harness {
             (false, true) => Some(settings.timing.probe_interval * LISTENING_PROBES),
             (false, false) => None,
         };
-        let level = if is_of_earlier_release { ClusterLevel::FIRST } else { ClusterLevel::OF_EMPTY_DISK };
-        let level = level.min(settings.level_max).number();
         if self.witness.used_disks.insert(node) {
             // An aged disk is that of the last member of a cluster.
             let is_aged = self.scenario.disks.past_starts > 0;
@@ -155,7 +153,6 @@ impl Harness {
             }
             if !is_aged {
                 self.witness(at, node, Event::BeganEmpty { node, listens_for });
-                self.witness(at, node, Event::Level(node, level));
             }
         }
         for event in placed_prefixes(&self.nodes[node].placement.placement, self.nodes.len()) {
@@ -202,7 +199,6 @@ impl Harness {
                 Some(key) => Event::KeptWithoutEvidence(node, key),
                 None => return,
             },
-            ("level-raised" | "level-lowered", _) => Event::Level(node, super::levels::level_in(logged)),
             _ => return,
         };
         self.witness(at, node, event);

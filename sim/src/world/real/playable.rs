@@ -64,6 +64,7 @@ pub fn obstacles(scenario: &Scenario) -> Vec<String> {
 pub fn ignored_fields(Scenario { config, .. }: &Scenario) -> Vec<&'static str> {
     let fields = [
         ("stream_credit", config.stream_credit.is_some()),
+        ("old_deletes", config.has_old_deletes),
         ("turn_rows", config.turn_rows.is_some()),
         ("buggify", !config.buggify.is_empty()),
     ];

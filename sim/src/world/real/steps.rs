@@ -124,8 +124,7 @@ impl RealConductor {
             self.relays.change(|wiring| wiring.starting.insert(node));
         }
         machine.start(node, &self.launcher)?;
-        let (start, level) =
-            (machine.starts, machine.settings.get("max_cluster_level").and_then(|it| it.parse().ok()));
+        let start = machine.starts;
         let rules = machine
             .settings
             .get("placement")
@@ -136,10 +135,6 @@ impl RealConductor {
         self.testimony.note(Event::Started(node));
         if is_founder {
             self.testimony.note(Event::Founded(node));
-        }
-        if start == 1 {
-            let first = ClusterLevel::OF_EMPTY_DISK.number();
-            self.testimony.note(Event::Level(node, level.map_or(first, |held: u16| held.min(first))));
         }
         placed_prefixes(&rules.unwrap_or_default(), self.machines.len())
             .into_iter()
@@ -209,16 +204,14 @@ impl RealConductor {
                     None,
                 );
             }
-            Step::Upgrade(node) | Step::Downgrade(node) | Step::Hold(node, _) => {
+            Step::Upgrade(node) | Step::Downgrade(node) => {
                 let node = self.number(node);
-                self.record(
-                    Some(node),
-                    &TraceEvent::Disk {
-                        action: if step.held_level().is_some() { "downgrade" } else { "upgrade" },
-                    },
-                );
-                self.machines[node]
-                    .set("max_cluster_level", step.held_level().unwrap_or(ClusterLevel::LATEST).number());
+                let (action, level) = match step {
+                    Step::Downgrade(_) => ("downgrade", ClusterLevel::OLDEST),
+                    _ => ("upgrade", ClusterLevel::LATEST),
+                };
+                self.record(Some(node), &TraceEvent::Disk { action });
+                self.machines[node].set("max_cluster_level", level.number());
                 self.restart_if_on(node)?;
             }
             Step::Skew(node, by) => self.change_clock(node, &ClockChange::Skew(*by), "skew", *by)?,

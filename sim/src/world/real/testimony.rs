@@ -61,17 +61,12 @@ impl RealTestimony {
     pub fn logged(&mut self, node: usize, name: &str, text: &str) {
         let member =
             self.history.settings.nodes.iter().position(|it| text.split([' ', ':']).next() == Some(it));
-        let level = text
-            .split("level ")
-            .nth(1)
-            .and_then(|rest| rest.split(|c: char| !c.is_ascii_digit()).next()?.parse().ok());
-        let event = match (name, member, level) {
-            ("member-forgotten", Some(member), _) => Event::Removed(member),
-            ("member-joined", Some(member), _) => Event::Met(node, member),
-            ("resync", ..) => Event::Resyncs(node),
-            ("quorum-founded", ..) if !text.starts_with("partition") => Event::Founded(node),
-            ("kept-without-evidence", ..) => Event::KeptWithoutEvidence(node, None),
-            ("level-raised" | "level-lowered", _, Some(level)) => Event::Level(node, level),
+        let event = match (name, member) {
+            ("member-forgotten", Some(member)) => Event::Removed(member),
+            ("member-joined", Some(member)) => Event::Met(node, member),
+            ("resync", _) => Event::Resyncs(node),
+            ("quorum-founded", _) if !text.starts_with("partition") => Event::Founded(node),
+            ("kept-without-evidence", _) => Event::KeptWithoutEvidence(node, None),
             _ => return,
         };
         self.note(event);

@@ -9,11 +9,10 @@ const LEAD_MILLIS: u64 = 2000;
 const UNREAD: u64 = 1;
 
 impl Chunks {
-    /// Stores outlooks from now on. Those that are only in memory so far are made again.
-    pub(crate) fn save_outlooks(&mut self) {
-        if !std::mem::replace(&mut self.by_start.saves_outlooks, true) && self.now > 0 {
-            self.by_start.outlooks.clear();
-        }
+    /// Also stores outlooks. Only a running node may, because the disk may still have an old format.
+    pub(crate) fn saving_outlooks(mut self) -> Chunks {
+        self.by_start.saves_outlooks = true;
+        self
     }
 
     /// The first chunk from this start on that needs a survey. Bulky values that have ended by `drop_by` are a reason.

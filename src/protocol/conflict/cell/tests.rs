@@ -6,7 +6,7 @@ use bytes::Bytes;
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::{Amount, ClusterLevel, Condition, DotSet, Lifetime, Retired};
+use crate::model::{Amount, Condition, DotSet, Lifetime, Retired};
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::key_state::{KeyState, Known};
 use crate::protocol::conflict::{admission, counter, merge as policies, validation, view};
@@ -18,7 +18,8 @@ const C: usize = 2;
 
 struct Nodes {
     policy: Policy,
-    level: ClusterLevel,
+    /// Whether they write counters as below cluster level 3.
+    is_old: bool,
     rows: [Vec<Version>; 3],
     origins: [Origin; 3],
     seen: DotSet,
@@ -31,16 +32,7 @@ impl Nodes {
     fn new(policy: Policy) -> Nodes {
         let origins = [1, 2, 3].map(|number| Origin::new(1, number));
         let (rows, seen) = Default::default();
-        Nodes {
-            policy,
-            level: ClusterLevel::THIRD,
-            rows,
-            origins,
-            seen,
-            millis: 1,
-            writes: 0,
-            settled: u32::MAX,
-        }
+        Nodes { policy, is_old: false, rows, origins, seen, millis: 1, writes: 0, settled: u32::MAX }
     }
 
     fn at(&mut self, millis: u64) -> &mut Nodes {
@@ -53,7 +45,7 @@ impl Nodes {
         let (policy, millis, versions) = (self.policy, self.millis, &self.rows[node]);
         let known = Known { seen: &self.seen, collected: &self.seen };
         let key = KeyState { versions, known, millis, parts_since: Stamp::default() };
-        if admission::refuse_at(self.level, policy, key, &Condition::None, &change).is_some() {
+        if admission::refuse(policy, key, &Condition::None, &change).is_some() {
             return false;
         }
         self.writes += 1;
@@ -61,7 +53,7 @@ impl Nodes {
             Stamp { millis, counter: self.writes },
             Dot { origin: self.origins[node], seq: self.writes.into() },
         );
-        let version = if is_written(policy, self.level, versions, &change) {
+        let version = if !self.is_old && is_written(policy, versions, &change) {
             write(
                 policy,
                 key,
@@ -77,7 +69,7 @@ impl Nodes {
             )
         } else {
             let version = change.into_version(WallTime(millis), stamp, dot, WallTime(0));
-            if policy == Policy::Counter { counter::link(key, version) } else { version }
+            if policy == Policy::Counter { counter::old_writer::link(key, version) } else { version }
         };
         assert!(validation::is_well_formed(&version), "{version:?}");
         let mut bytes = Vec::new();
@@ -327,22 +319,18 @@ fn increments_count_near_the_limit_and_with_fractions() {
 
 #[test]
 fn counters_from_before_the_level_add_up_with_cells() {
-    let mut nodes = Nodes { level: ClusterLevel::SECOND, ..Nodes::new(Policy::Counter) };
+    let mut nodes = Nodes { is_old: true, ..Nodes::new(Policy::Counter) };
     nodes.add(C, 9).meet().at(2).set(A, &i64::MAX.to_string(), Some(98)).send(A, B).add(B, 100 - i64::MAX);
-    nodes.send(B, A).add(A, 10).add(B, 20).level = ClusterLevel::THIRD;
+    nodes.send(B, A).add(A, 10).add(B, 20).is_old = false;
     assert_eq!(nodes.add(A, 1).meet().read(), "131 until 100");
     assert_eq!(nodes.at(100).add(B, 1).meet().read(), "1");
-    assert!(
-        !Nodes { level: ClusterLevel::SECOND, ..lww() }
-            .try_change(A, Change::Add { delta: 1, lifetime: Lifetime::Keep })
-    );
 }
 
 #[test]
 fn a_write_replaces_a_concurrent_one_from_before_the_level() {
     for (change, expected) in [(set("700", None), "703"), (Change::Tombstone, "3")] {
-        let mut nodes = Nodes { level: ClusterLevel::SECOND, ..Nodes::new(Policy::Counter) };
-        nodes.set(B, "60", None).add(B, 1).level = ClusterLevel::THIRD;
+        let mut nodes = Nodes { is_old: true, ..Nodes::new(Policy::Counter) };
+        nodes.set(B, "60", None).add(B, 1).is_old = false;
         assert_eq!(nodes.at(2).add(B, 2).change(A, change).meet().read(), expected);
         assert_eq!(nodes.add(C, 0).meet().read(), expected);
     }

@@ -3,9 +3,7 @@
 use super::join::join;
 use super::state::{self, BaseValue, CellState, NEVER, fold};
 use crate::model::cell::{RunningSum, Share, ShareId, ShareStart};
-use crate::model::{
-    Amount, Cell, ClusterLevel, Dot, Feature, Lifetime, Policy, Refusal, Stamp, Version, WallTime,
-};
+use crate::model::{Amount, Cell, Dot, Lifetime, Policy, Refusal, Stamp, Version, WallTime};
 use crate::protocol::conflict::change::Change;
 use crate::protocol::conflict::key_state::KeyState;
 use crate::protocol::conflict::{counter, view};
@@ -32,11 +30,11 @@ pub(crate) struct CellWriter {
 }
 
 /// Whether this change of a key writes a cell.
-pub(crate) fn is_written(policy: Policy, level: ClusterLevel, versions: &[Version], change: &Change) -> bool {
+pub(crate) fn is_written(policy: Policy, versions: &[Version], change: &Change) -> bool {
     let is_counted = || versions.iter().any(|version| super::of(version).is_some_and(|cell| cell.is_counted));
     match policy {
         Policy::Lww => change.needs_old_value() || is_counted(),
-        Policy::Counter => level.has(Feature::Cells) || super::applies(policy, versions),
+        Policy::Counter => true,
         Policy::Siblings | Policy::History(_) => false,
     }
 }

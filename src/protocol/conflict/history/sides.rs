@@ -16,7 +16,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::dag::Dag;
 use super::rank::Sides;
-use crate::model::{Causality, Dot, DotSet, Feature, NodeId, Origin, SideNote, Stamp, Version, WallTime};
+use crate::model::{Causality, Dot, DotSet, NodeId, Origin, SideNote, Stamp, Version, WallTime};
 
 /// Maximum number of side notes of a key. Further forks are ranked by the ages of their authors.
 const NOTES_MAX: usize = 4096;
@@ -57,15 +57,6 @@ pub(crate) fn owed_notes(
     owed.extend(joins.into_iter().filter(is_new).map(note).map(Causality::Together));
     owed.truncate(NOTES_MAX.saturating_sub(notes(merged).count()));
     owed
-}
-
-/// The feature without which a member must not write this note.
-pub(crate) fn feature_of(note: &Causality) -> Feature {
-    match note {
-        Causality::Side(side) if side.is_abstention() => Feature::Abstention,
-        Causality::Side(_) => Feature::SideNotes,
-        _ => Feature::JoinedSides,
-    }
 }
 
 /// The version that stores a note. It has the earliest timestamp, so that it beats no value if the key gets another policy.

@@ -1,23 +1,14 @@
 //! Handshakes tell a node that its wall clock is far ahead of all others. Its writes then go by [their time](crate::model::WriteClock).
 
 use super::*;
-use crate::model::{Feature, Now, Stamp};
+use crate::model::{Now, Stamp};
 
 /// Interval at which a node that seems to be ahead asks for the clocks of its peers.
 const CLOCK_CHECK_INTERVAL: Duration = Duration::from_secs(60);
 
 impl Handshakes {
-    /// The clock for a handshake of this node.
-    pub(super) fn told_clock(&self, cx: &Context<impl Storage>) -> Stamp {
-        let clock = cx.replica.clock();
-        if self.level.has(Feature::ToldClocks) { clock.told(cx.now) } else { clock.high_water() }
-    }
-
     /// A handshake with this clock has arrived.
     pub(super) fn follow_clocks(&self, cx: &mut Context<impl Storage>, told: Stamp) {
-        if !self.level.has(Feature::ToldClocks) {
-            return;
-        }
         if cx.replica.clock().is_far(told, cx.now) {
             // Its sender will go by the answer, so that has to be exact.
             cx.replica.observe_wall_clock(cx.now);

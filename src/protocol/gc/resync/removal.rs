@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Dot, Entry, Feature, Instant, Key, NodeId, Row};
+use crate::model::{Dot, Entry, Instant, Key, NodeId, Row};
 use crate::protocol::completeness::ReplicaEvent;
 use crate::protocol::context::Context;
 use crate::protocol::gc::evidence;
@@ -34,18 +34,13 @@ impl Removal {
         Removal { peer, next, is_told, removed: 0, orphaned: 0 }
     }
 
-    /// Carries out some verdicts. Returns whether none is left. Below cluster level 3, one turn carries out all of them,
-    /// because an earlier release would not continue.
-    pub(super) fn step(
-        &mut self,
-        cx: &mut Context<impl Storage>,
-        level: ClusterLevel,
-    ) -> Result<bool, StorageError> {
+    /// Carries out some verdicts. Returns whether none is left.
+    pub(super) fn step(&mut self, cx: &mut Context<impl Storage>) -> Result<bool, StorageError> {
         let (mut versions, gone) = (0, self.removed + self.orphaned);
-        while versions < TURN_VERSIONS_MAX || !level.has(Feature::Evidence) {
+        while versions < TURN_VERSIONS_MAX {
             let Some(page) = verdicts::take_page(&mut cx.store)? else { break };
             versions += page.len();
-            page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, level, dot, fate))?;
+            page.into_iter().try_for_each(|(dot, fate)| self.carry_out(cx, dot, fate))?;
         }
         if self.removed + self.orphaned > gone {
             // A client that follows the changes may have received these versions.
@@ -75,7 +70,6 @@ impl Removal {
     fn carry_out(
         &mut self,
         cx: &mut Context<impl Storage>,
-        level: ClusterLevel,
         dot: Dot,
         fate: ResyncFate,
     ) -> Result<(), StorageError> {
@@ -111,7 +105,7 @@ impl Removal {
                     cx.replica.is_over(cx.now, version) && !cx.replica.clock().is_far(version.stamp, cx.now);
                 if is_over && !cx.replica.policy(&key).is_history() {
                     // The peer may have collected it after it had sent its evidence.
-                    evidence::record_in(cx, level, &key, version.stamp)?;
+                    evidence::record_in(cx, &key, version.stamp)?;
                 }
                 // In these cases, the peer gives the same verdict for a value that it has replaced.
                 let may_be_replaced = cx.replica.policy(&key).keeps_concurrent()

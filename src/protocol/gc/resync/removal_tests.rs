@@ -1,7 +1,7 @@
 use std::time::Duration;
 
-use crate::model::{ClusterLevel, Placement};
-use crate::storage::memory::{Memory, Tables};
+use crate::model::Placement;
+use crate::storage::memory::Memory;
 use crate::storage::partition::PartitionReader;
 use crate::storage::rows::verdicts;
 use crate::storage::{Table, split};
@@ -56,18 +56,4 @@ fn a_resync_that_has_removed_a_version_ends_without_its_peer_and_after_a_restart
         let rows = PartitionReader::new(&moved, *partition);
         assert!(verdicts::decided(&rows).unwrap().is_some() && verdicts::has_page(&rows).unwrap());
     }
-}
-
-#[test]
-fn below_the_third_level_one_turn_carries_out_all_verdicts() {
-    let mut cluster = Cluster::new("a b", 1);
-    cluster.tune(|settings| settings.level_max = ClusterLevel::SECOND);
-    for name in ['a', 'b'] {
-        cluster.crash(name);
-        cluster.replace_disk(name, Tables::default());
-    }
-    ['a', 'b'].into_iter().for_each(|name| cluster.start(name));
-    cluster.run(Duration::from_secs(2));
-
-    assert_eq!(first_removal(&mut with_old_disk(cluster)), 0);
 }

@@ -241,7 +241,7 @@ impl PullStream {
                     self.has_bare_dots |= !replica.seen().includes(&seen);
                     replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
-                    // A peer of an earlier level does not say that it is empty.
+                    // A peer whose log has never had an entry is empty, whatever it says.
                     let state = if position.end == 0
                         && replica.seen().is_empty()
                         && self.testimony.state == Completeness::Complete

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Mode};
+use reknit::model::Mode;
 
 use crate::check::promises::NAMED;
 use crate::check::{Finding, Phase, Site};
@@ -22,13 +22,7 @@ impl Harness {
             && nodes
                 .iter()
                 .map(|node| &self.nodes[*node])
-                .any(|it| it.settings.mode == Mode::Normal && !it.is_bootstrapping)
-            && self
-                .membership
-                .tables
-                .values()
-                .flat_map(|table| table.others.values())
-                .all(|it| it.protocol.max >= ClusterLevel::FIFTH.number());
+                .any(|it| it.settings.mode == Mode::Normal && !it.is_bootstrapping);
         let mut zones = BTreeMap::new();
         for node in nodes {
             let named =

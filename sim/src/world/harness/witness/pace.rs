@@ -43,7 +43,10 @@ pub(in crate::world) fn settings_of(scenario: &Scenario, node: &reknit::node::Se
         clock_drift_max: node.clock_drift_max,
         tombstone_grace: node.timing.tombstone_grace,
         // `stream_credit` shrinks all bounds.
-        may_lack_evidence: config.stream_credit.is_some() || scenario.disks.past_starts >= STARTS_KEPT,
+        may_lack_evidence: config.stream_credit.is_some()
+            || scenario.disks.past_starts >= STARTS_KEPT
+            || config.has_old_deletes,
+        has_old_deletes: config.has_old_deletes,
         recovery_time,
         delivery_time: if may_lag { Duration::MAX } else { delivery_time },
     }
@@ -142,7 +145,7 @@ fn disturbance_of(scenario: &Scenario, at: Duration, step: &Step) -> Option<Dura
             None
         }
         // The others refuse an earlier release unless they have met it before their level rose.
-        Step::Downgrade(_) | Step::Hold(..) if at.is_zero() && forms_in_peace(scenario) => None,
+        Step::Downgrade(_) if at.is_zero() && forms_in_peace(scenario) => None,
         _ => Some(Duration::MAX),
     }
 }

@@ -1,12 +1,11 @@
 about: >
-  As old_delete_returns_first, at a cluster level that keeps no evidence of single keys. Hazards: D23.
+  As old_delete_returns_first, without evidence of single keys. Hazards: D23.
 
 cluster:
   nodes: a b c d
-  config: { tombstone_grace: 10s }
+  config: { old_deletes: true, tombstone_grace: 10s }
 
 timeline:
-  - 0s  downgrade a
   - 1s  put a other x
   - 2s  isolate b
   - 2s  isolate c
@@ -20,7 +19,6 @@ timeline:
   - 60s isolate c
   - 75s heal
   - 90s restart d
-  - 95s upgrade a
 
 check:
   - get everywhere k is absent

@@ -1,5 +1,5 @@
 about: >
-  The network repeats forwarded atomic steps at a low cluster level, and delays their reply. The second copy must not run: it would fail
+  The network repeats forwarded atomic steps, and delays their reply. The second copy must not run: it would fail
   its own condition, and tell the client that nothing was written.
 seed: 5
 
@@ -7,7 +7,6 @@ cluster: { nodes: a b }
 
 timeline:
   - 0s place =2x3
-  - 0s downgrade b 2
   - 600ms delay 4th gossip b -> a by 1s
   - 600ms delay 1st pull b -> a by 100ms
   - 600ms delay 1st step-end b -> a by 150ms
