@@ -66,6 +66,8 @@ impl<S: Storage> Node<S> {
                 false if !work.has_met_data && self.has_data() && !self.seeks_cluster() => {
                     self.replication.catch_up =
                         Some(CatchUp { takes_writes: true, ..self.begin_catch_up(true) });
+                    // The first step of the copy is due now.
+                    self.follow_state()?;
                 }
                 false => self.replication.catch_up = Some(work),
             }
