@@ -9,6 +9,8 @@ cluster:
     suspect_timeout: 1s
     tombstone_grace: 5s
 
+network: { delay: 5ms }
+
 timeline:
   - 3s crash a
   - 3s crash b
