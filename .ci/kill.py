@@ -5,17 +5,16 @@ The values are large, so that many kills interrupt a flush. Usage: .ci/kill.py t
 import http.client
 import json
 import random
-import socket
-import subprocess
 import sys
 import tempfile
 import time
 from concurrent.futures import ThreadPoolExecutor
 
+from nodes import Process, free_port
+
 PROGRAM, KILLS = sys.argv[1], int(sys.argv[2]) if len(sys.argv) > 2 else 100
 CLIENTS, KEYS_PER_CLIENT, BATCH_KEYS = 4, 20_000, 50
-with socket.create_server(("127.0.0.1", 0)) as server:
-    PORT = server.getsockname()[1]
+PORT = free_port()
 
 
 def batch(operations):
@@ -48,15 +47,9 @@ def check(acknowledged):
 
 
 def start(folder):
-    command = [PROGRAM, "serve", "--port", str(PORT), "--data-dir", folder, "--log-level", "warn"]
-    node = subprocess.Popen(command, stdout=subprocess.DEVNULL)
-    while node.poll() is None:
-        try:
-            batch([{"op": "get", "key": "any"}])
-            return node
-        except OSError:
-            time.sleep(0.02)
-    sys.exit("FAILED: the node does not start")
+    node = Process(PROGRAM, "serve", "--port", PORT, "--data-dir", folder, "--log-level", "warn", errors=None)
+    node.wait_until_ready("the node", lambda: batch([{"op": "get", "key": "any"}]), seconds=600, pause=0.02)
+    return node
 
 
 with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(CLIENTS) as clients:
@@ -65,8 +58,7 @@ with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(CLIENTS) as cli
         for kill in range(1, KILLS + 1):
             written = clients.map(write, range(CLIENTS))
             time.sleep(random.uniform(0.05, 0.9))
-            node.kill()
-            node.wait()
+            node.stop()
             acknowledged = {key: value for part in written for key, value in part.items()}
             everything.update(acknowledged)
             node = start(folder)
@@ -74,4 +66,4 @@ with tempfile.TemporaryDirectory() as folder, ThreadPoolExecutor(CLIENTS) as cli
             if kill % 10 == 0 or kill == KILLS:
                 print(f"{kill} kills: {checked} acknowledged writes and all {check(everything)} keys are there", flush=True)
     finally:
-        node.kill()
+        node.stop()

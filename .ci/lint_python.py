@@ -30,11 +30,11 @@ SKIPPED = {".git", "target", "node_modules", "corpus", "found", "artifacts"}
 
 
 def python_files() -> Iterator[Path]:
-    """All files that end in .py or name Python in their first line, relative to the root."""
+    """All files that end in .py or name Python in their first line, relative to the root. Links are left out."""
     for folder, folders, names in os.walk(ROOT):
         folders[:] = [name for name in folders if name not in SKIPPED and not Path(folder, name, "pyvenv.cfg").exists()]
         for path in (Path(folder, name) for name in names):
-            if path.suffix == ".py" or is_script(path):
+            if not path.is_symlink() and (path.suffix == ".py" or is_script(path)):
                 yield path.relative_to(ROOT)
 
 

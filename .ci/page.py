@@ -9,6 +9,8 @@ Needs Chromium (Debian: apt-get install chromium).
 """
 import base64, json, os, shutil, socket, subprocess, sys, tempfile, time, urllib.request
 
+from nodes import Process, wait_until
+
 PATIENCE = 60
 PORTS = [28181, 28182, 28183]
 
@@ -20,17 +22,7 @@ def http(method, url, body=None, kind="application/json"):
 
 
 def eventually(what, ask):
-    deadline = time.time() + PATIENCE
-    while True:
-        try:
-            found = ask()
-        except (OSError, KeyError):
-            found = None
-        if found:
-            return found
-        if time.time() > deadline:
-            raise SystemExit(f"/ui: not within {PATIENCE} s: {what}")
-        time.sleep(0.1)
+    return wait_until(f"/ui: {what}", ask, PATIENCE, 0.1, (OSError, KeyError))
 
 
 class Browser:
@@ -38,11 +30,10 @@ class Browser:
 
     def __init__(self, binary, folder, url, pictures):
         self.folder = pictures
-        self.process = subprocess.Popen(
-            [binary, "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--remote-debugging-port=0",
-             "--disable-background-networking", "--disable-component-update", "--disable-sync",
-             f"--user-data-dir={folder}/browser", "--window-size=1400,1000", "about:blank"],
-            stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+        self.process = Process(
+            binary, "--headless=new", "--no-sandbox", "--disable-gpu", "--no-first-run", "--remote-debugging-port=0",
+            "--disable-background-networking", "--disable-component-update", "--disable-sync",
+            f"--user-data-dir={folder}/browser", "--window-size=1400,1000", "about:blank")
         port = eventually("the browser", lambda: open(f"{folder}/browser/DevToolsActivePort").read().split()[0])
         tabs = json.loads(http("GET", f"http://127.0.0.1:{port}/json/list"))
         tab = next(tab for tab in tabs if tab["type"] == "page")
@@ -133,10 +124,10 @@ def check(is_so, what):
 def start(node, folder, number):
     port = PORTS[number]
     seeds = ",".join(f"127.0.0.1:{port}" for port in PORTS)
-    return subprocess.Popen(
-        [node, "serve", "--port", str(port), "--node-id", f"node{number + 1}", "--seed-nodes", seeds, "--log-level", "error",
-         "--policies", "log/=history:prefer-network,cart/=siblings", "--gossip-interval", "500ms", "--probe-interval", "200ms", "--suspect-timeout", "1s"],
-        cwd=folder, stdout=subprocess.DEVNULL)
+    return Process(
+        node, "serve", "--port", port, "--node-id", f"node{number + 1}", "--seed-nodes", seeds, "--log-level", "error",
+        "--policies", "log/=history:prefer-network,cart/=siblings", "--gossip-interval", "500ms", "--probe-interval", "200ms", "--suspect-timeout", "1s",
+        cwd=folder, errors=None)
 
 
 def use(browser, nodes):
@@ -281,8 +272,7 @@ def use(browser, nodes):
         shown.append(browser.see(colour))
     check(shown[0] != shown[1], f"light and dark look the same: {shown}")
 
-    nodes[2].kill()
-    nodes[2].wait()
+    nodes[2].stop()
     eventually("the killed node down", lambda: any("node3" in text and "down" in text for text in browser.see(row)))
     check(any("node3" in text and "in sync" not in text for text in browser.see(row)), "a member that is down is shown as in sync")
     http("PUT", f"{at[0]}/kv/lag", b"1")
@@ -310,9 +300,8 @@ def use_with_tokens(node, folder, browser):
         tokens[name], lines = made.stderr.strip(), lines + made.stdout
     with open(f"{folder}/tokens", "w") as file:
         file.write(lines)
-    process = subprocess.Popen([node, "serve", "--port", "28184", "--node-id", "guarded", "--data-dir", "guarded", "--tokens-file", "tokens",
-                                "--log-level", "error"], cwd=folder, stdout=subprocess.DEVNULL)
-    try:
+    with Process(node, "serve", "--port", "28184", "--node-id", "guarded", "--data-dir", "guarded", "--tokens-file", "tokens",
+                 "--log-level", "error", cwd=folder, errors=None):
         eventually("the guarded node", lambda: http("GET", "http://127.0.0.1:28184/readyz"))
         browser.call("Page.navigate", url="http://127.0.0.1:28184/ui")
         told = "document.getElementById('verdict')?.textContent"
@@ -322,18 +311,14 @@ def use_with_tokens(node, folder, browser):
             eventually(f"{word} of a guarded node", lambda: word in (browser.see(told) or "") and
                        browser.see("document.getElementById('login')?.hidden") == (state == "token"))
             browser.screenshots(state)
-    finally:
-        process.kill()
-        process.wait()
     eventually("an unreachable node", lambda: "does not answer" in browser.see(told))
     browser.screenshots("unreachable")
 
 
 def use_large_store(node, folder, browser):
     """A conflict shows although the first page of the search is empty. A refused connection gets no form for a token."""
-    process = subprocess.Popen([node, "serve", "--port", "28185", "--node-id", "large", "--data-dir", "large", "--policies", "z/=siblings",
-                                "--log-level", "error"], cwd=folder, stdout=subprocess.DEVNULL)
-    try:
+    with Process(node, "serve", "--port", "28185", "--node-id", "large", "--data-dir", "large", "--policies", "z/=siblings",
+                 "--log-level", "error", cwd=folder, errors=None):
         eventually("the large node", lambda: http("GET", "http://127.0.0.1:28185/readyz"))
         rows = "".join(f"k/{number},1\n" for number in range(10_100))
         subprocess.run([node, "--node", "127.0.0.1:28185", "import", "-"], input=f"key,value\n{rows}z/last,1\nz/last,2\n", text=True,
@@ -343,9 +328,6 @@ def use_large_store(node, folder, browser):
         browser.call("Page.navigate", url="http://unknown.localhost:28185/ui")
         eventually("the refusal", lambda: "cannot use the node" in (browser.see("document.getElementById('verdict')?.textContent") or ""))
         assert browser.see("document.getElementById('login').hidden")
-    finally:
-        process.kill()
-        process.wait()
 
 
 def main():
@@ -368,8 +350,7 @@ def main():
             use_large_store(node, folder, browser)
         finally:
             for process in nodes + ([browser.process] if browser else []):
-                process.kill()
-                process.wait()
+                process.stop()
     print("/ui works: live changes, keyboard, history, conflicts, members, narrow screen, dark theme, tokens")
 
 

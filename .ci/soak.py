@@ -6,7 +6,10 @@ memory and disks may not have grown from the second quarter of the time to the l
 
 Usage: .ci/soak.py MINUTES COMMAND..., for example .ci/soak.py 30 target/release/reknit serve
 """
-import http.client, json, os, random, shutil, signal, socket, subprocess, sys, tempfile, threading, time
+import http.client, json, os, random, shutil, signal, sys, tempfile, threading, time
+from pathlib import Path
+
+from nodes import Failure, Process, free_port, wait_until
 
 KEYS = 20_000
 CLIENTS = 4
@@ -28,12 +31,7 @@ class Node:
         seeds = ",".join(f"127.0.0.1:{port}" for port in self.ports if port != self.port)
         arguments = ["--node-id", self.name, "--port", self.port, "--data-dir", self.data, "--seed-nodes", seeds,
                      "--cluster-secret", "only-for-this-test-7f3a91c2d8e645b0", "--forget-after", "60s", "--sync-interval", "10s", "--log-level", "warn"]
-        with open(self.log, "ab") as log:
-            self.process = subprocess.Popen([*self.command, *map(str, arguments)], stdout=log, stderr=log)
-
-    def stop(self, how):
-        self.process.send_signal(how)
-        self.process.wait(60)
+        self.process = Process(*self.command, *arguments, output=Path(self.log))
 
     def ask(self, method, path, body=None, timeout=10):
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=timeout)
@@ -83,30 +81,24 @@ def disturb(nodes, rng, born):
         shutil.rmtree(node.data)
         nodes[place] = Node(node.folder, node.command, f"node{born}", node.port, node.ports)
     else:
-        node.stop(signal.SIGKILL if action == "kill" else signal.SIGTERM)
+        node.process.stop(signal.SIGKILL if action == "kill" else signal.SIGTERM, 60)
         node.start()
     return f"{action} {node.name}"
 
 
-def free_ports():
-    sockets = [socket.create_server(("127.0.0.1", 0)) for _ in range(NODES)]
-    ports = [one.getsockname()[1] for one in sockets]
-    [one.close() for one in sockets]
-    return ports
-
-
 def settle(nodes):
     """Waits until all nodes have the same data. Returns their different states otherwise."""
-    deadline, states = time.time() + SETTLES_WITHIN, []
-    while time.time() < deadline:
-        try:
-            states = [node.state() for node in nodes]
-            if all(state == states[0] for state in states):
-                return None
-        except (OSError, KeyError, ValueError, http.client.HTTPException):
-            pass
-        time.sleep(1)
-    return states
+    states = []
+
+    def agree():
+        states[:] = [node.state() for node in nodes]
+        return all(state == states[0] for state in states)
+
+    try:
+        wait_until("the nodes agree", agree, SETTLES_WITHIN, 1, (OSError, KeyError, ValueError, http.client.HTTPException))
+    except Failure:
+        return states
+    return None
 
 
 def judge(samples):
@@ -122,7 +114,7 @@ def judge(samples):
 
 def main():
     minutes, command = float(sys.argv[1]), [os.path.abspath(sys.argv[2]), *sys.argv[3:]]
-    folder, ports = tempfile.mkdtemp(prefix="reknit-soak-"), free_ports()
+    folder, ports = tempfile.mkdtemp(prefix="reknit-soak-"), [free_port() for _ in range(NODES)]
     nodes = [Node(folder, command, f"node{number}", port, ports) for number, port in enumerate(ports)]
     is_over, counts, samples, failures = threading.Event(), {}, [], []
     clients = [threading.Thread(target=write, args=(nodes, is_over, counts, number)) for number in range(CLIENTS)]
@@ -149,8 +141,7 @@ def main():
     finally:
         is_over.set()
         for node in nodes:
-            node.process.kill()
-            node.process.wait()
+            node.process.stop()
     if failures:
         raise SystemExit("\n".join(["FAILED", *failures[:20], f"logs and data: {folder}"]))
     shutil.rmtree(folder)

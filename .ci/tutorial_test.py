@@ -8,12 +8,13 @@ Each host is a folder, a shell and a loopback address. Shell functions stand in 
 import os
 import re
 import signal
-import socket
 import subprocess
 import sys
 import tempfile
 import time
 from pathlib import Path
+
+from nodes import free_port
 
 PAGES = [Path(__file__).resolve().parent.parent / "docs" / name for name in ["tutorial.md", "operations.md"]]
 FOLDERS = {"a": "127.0.0.1", "b": "127.0.0.2", "c": "127.0.0.3", "you": "you"}
@@ -65,8 +66,7 @@ def check(shell, command, expected):
 
 
 def main():
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        port = str(server.getsockname()[1])
+    port = str(free_port())
     text = "".join(page.read_text() for page in PAGES)
     text = text.replace("10.0.0.", "127.0.0.").replace("8080", port).replace("/etc/", "etc/")
     environment = {"PATH": f"{Path(sys.argv[1]).resolve().parent}:{os.environ['PATH']}"}

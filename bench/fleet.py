@@ -17,6 +17,7 @@ from http.client import HTTPConnection
 from pathlib import Path
 
 from links import HUB, PORT, Host, Link, wait_for
+from nodes import Process
 
 LINE_KBIT = 128
 # Ten keys of this size are rewritten so many times per second.
@@ -49,9 +50,7 @@ def fleet(link: Link, shops: int) -> Iterator[int]:
 
         def start(name: str, port: int, *flags: str) -> int:
             command = [program, "serve", *shared, f"--node-id={name}", f"--data-dir={name}", f"--port={port}", *flags]
-            node = subprocess.Popen(command, cwd=folder, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-            nodes.callback(nodes.enter_context(node).kill)
-            return node.pid
+            return nodes.enter_context(Process(*command, cwd=folder)).pid
 
         hub = link.hub.thread.submit(start, "hub", PORT, f"--advertise-address={HUB}:{PORT}", "--memory=128MiB").result()
         for number in range(shops):

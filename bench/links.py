@@ -21,6 +21,9 @@ from concurrent.futures import ThreadPoolExecutor
 from contextlib import ExitStack, closing, contextmanager, suppress
 from http import HTTPStatus
 from http.client import HTTPConnection
+from pathlib import Path
+
+from nodes import Process, wait_until
 
 # Rate in kbit/s, round trip in seconds, and the number and size of the values.
 CASES = [
@@ -101,11 +104,7 @@ class Link:
 
 
 def wait_for(condition: Callable[[], bool]) -> None:
-    end = time.monotonic() + WAIT_SECONDS_MAX
-    while not condition():
-        if time.monotonic() > end:
-            sys.exit(f"FAILED: a write did not arrive within {WAIT_SECONDS_MAX} s; repeat with: just bench links")
-        time.sleep(0.5)
+    wait_until("a write arrives; repeat with: just bench links", condition, WAIT_SECONDS_MAX, 0.5)
 
 
 @contextmanager
@@ -118,17 +117,13 @@ def cluster(link: Link, *of_site: str) -> Iterator[Callable[[], int]]:
         link.hub: ["--node-id=hub", f"--advertise-address={HUB}:{PORT}"],
         link.site: ["--node-id=site", f"--seed-nodes={HUB}:{PORT}", *of_site],
     }
-    with tempfile.TemporaryDirectory() as folder, tempfile.TemporaryFile("a+b") as log, ExitStack() as nodes:
-
-        def start(flags: list[str]) -> None:
-            node = subprocess.Popen([program, "serve", *shared, *flags], cwd=folder, stdout=log, stderr=log)
-            nodes.callback(nodes.enter_context(node).kill)
-
+    with tempfile.TemporaryDirectory() as folder, ExitStack() as nodes:
+        log = Path(folder, "nodes.log")
         for host, flags in own.items():
-            host.thread.submit(start, flags).result()
+            nodes.enter_context(host.thread.submit(Process, program, "serve", *shared, *flags, cwd=folder, output=log).result())
         wait_for(lambda: link.site.succeeds("PUT", "/kv/joined?ack=2&timeout=20s"))
         time.sleep(30)
-        yield lambda: os.pread(log.fileno(), 1 << 24, 0).count(b"member-down")
+        yield lambda: log.read_bytes().count(b"member-down")
 
 
 def backlog(kbit: int, round_trip: float, count: int, size: int) -> str:

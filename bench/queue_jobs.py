@@ -14,8 +14,10 @@ import time
 from collections import Counter
 from contextlib import ExitStack, suppress
 from dataclasses import dataclass, field
+from functools import partial
 
-from workloads import Server, started, wait_for
+from nodes import wait_until
+from workloads import WAIT_SECONDS_MAX, Server, started
 
 WORKERS_PER_NODE = 8
 # The number of jobs in one pipeline of a producer.
@@ -117,8 +119,9 @@ def measure(program: str, jobs: int, pop: str, kills: bool) -> bool:
         first = stack.enter_context(started(program))
         others = [stack.enter_context(started(program, "--seed-nodes", f"127.0.0.1:{first.port}")) for _ in range(2)]
         servers = sorted([first, *others], key=lambda server: f"n{server.port}")
-        wait_for(lambda: all(server.ask(f"SADD nodes {server.port}").startswith(b":") for server in servers))
-        wait_for(lambda: all(server.ask("SCARD nodes").startswith(b":3") for server in servers))
+        wait_for = partial(wait_until, seconds=WAIT_SECONDS_MAX, pause=0.2)
+        wait_for("each node takes a write", lambda: all(server.ask(f"SADD nodes {server.port}").startswith(b":") for server in servers))
+        wait_for("each node has all writes", lambda: all(server.ask("SCARD nodes").startswith(b":3") for server in servers))
         run = Run(jobs, pop, servers[0] if kills else None)
         rate = asyncio.run(run.play(servers))
     lost, repeated = len(run.made - run.ran.keys()), run.ran.total() - len(run.ran)

@@ -9,11 +9,13 @@ import socket
 import subprocess
 import tempfile
 import time
-from collections.abc import Callable, Iterator
+from collections.abc import Iterator
 from contextlib import ExitStack, contextmanager
 from dataclasses import dataclass
 from pathlib import Path
 from statistics import median
+
+from nodes import Process, free_port, wait_until
 
 KEY = "session:0123456789ab__rand_int__"
 LIMITER = "if redis.call('INCR', KEYS[1]) == 1 then redis.call('EXPIRE', KEYS[1], 2) end"
@@ -50,32 +52,17 @@ class Server:
         return float(report.stdout.split(",")[-2].strip('"'))
 
 
-def wait_for(condition: Callable[[], bool]) -> None:
-    deadline = time.monotonic() + WAIT_SECONDS_MAX
-    while not condition():
-        if time.monotonic() > deadline:
-            raise SystemExit("a server does not become ready")
-        time.sleep(0.2)
-
-
 @contextmanager
 def started(program: str, *flags: str) -> Iterator[Server]:
-    with socket.create_server(("127.0.0.1", 0)) as one, socket.create_server(("127.0.0.1", 0)) as other:
-        port, redis = one.getsockname()[1], other.getsockname()[1]
+    port, redis = free_port(), free_port()
     if program == "redis-server":
         words = ["--save", "", *f"--bind 127.0.0.1 --port {redis} --appendonly yes --appendfsync always --dir".split()]
     else:
         words = ["serve", *flags, *f"--node-id n{port} --port {port} --redis-port {redis} --data-dir".split()]
-    with (
-        tempfile.TemporaryDirectory() as folder,
-        subprocess.Popen([program, *words, folder], stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL) as process,
-    ):
-        try:
-            server = Server(process.pid, port, redis)
-            wait_for(lambda: process.poll() is not None or server.ask("PING").startswith(b"+"))
-            yield server
-        finally:
-            process.kill()
+    with tempfile.TemporaryDirectory() as folder, Process(program, *words, folder) as process:
+        server = Server(process.pid, port, redis)
+        process.wait_until_ready(program, lambda: server.ask("PING").startswith(b"+"), WAIT_SECONDS_MAX, 0.2)
+        yield server
 
 
 def measure(server: Server, name: str, loads: list[tuple[int, int, list[str]]], pipeline: int = 1) -> None:
@@ -106,7 +93,7 @@ def grow(program: str, millions: int, flags: list[str]) -> None:
             time.sleep(40)
             read, keys, began = server.number("io", "rchar"), server.ask("DBSIZE"), time.monotonic()
             with started(program, "--seed-nodes", f"127.0.0.1:{server.port}") as copy:
-                wait_for(lambda: copy.ask("DBSIZE") == keys)
+                wait_until("the copy has all keys", lambda: copy.ask("DBSIZE") == keys, WAIT_SECONDS_MAX, 0.2)
             size = (server.number("io", "rchar") - read) // 1_000_000
             print(f"A copy took {time.monotonic() - began:.0f} s, and its source read {size:,} bytes for each key.")
 

@@ -14,6 +14,8 @@ import time
 import urllib.request
 from concurrent.futures import ThreadPoolExecutor
 
+from nodes import Process, free_port
+
 URL = "http://deb.debian.org/debian/pool/main/r/redis/redis_7.0.15.orig.tar.gz"
 SHA256 = "4b1dc4ee6d622a09fff9c6777191209750fb5e5a725ef78ea012d6eef4c22982"
 # The files with tests of supported commands.
@@ -115,44 +117,26 @@ def unpack(folder):
     return source
 
 
-def free_port():
-    for port in PORTS:
-        try:
-            with socket.create_server(("127.0.0.1", port)):
-                return port
-        except OSError:
-            continue
-    sys.exit("FAILED: no port is free")
-
-
 def run(program, source, name):
     """Returns the number of passed tests, of tests that need something else, and the other failures."""
-    redis = free_port()
+    redis = free_port(PORTS)
     if name in SMALLER and not IS_LONG:
         text = pathlib.Path(source, f"tests/unit/{name}.tcl").read_text()
         pathlib.Path(source, f"tests/unit/{name}-small.tcl").write_text(re.sub(*SMALLER[name], text))
         name += "-small"
     # Thousands of single writes would wait for a disk.
     memory = "/dev/shm" if os.path.isdir("/dev/shm") else None
-    with tempfile.TemporaryDirectory(dir=memory) as folder, tempfile.TemporaryFile() as log:
-        arguments = ["--port", free_port(), "--redis-port", redis, "--data-dir", folder]
-        node = subprocess.Popen([program, "serve", *map(str, arguments)], stdout=log, stderr=log)
-        try:
-            for _ in range(1200):
-                if socket.socket().connect_ex(("127.0.0.1", redis)) == 0:
-                    break
-                assert node.poll() is None, f"the node has ended: {os.pread(log.fileno(), 4000, 0)}"
-                time.sleep(0.05)
+    with tempfile.TemporaryDirectory(dir=memory) as folder, tempfile.NamedTemporaryFile() as log:
+        arguments = ["--port", free_port(PORTS), "--redis-port", redis, "--data-dir", folder]
+        with Process(program, "serve", *arguments, output=pathlib.Path(log.name)) as node:
+            node.wait_until_ready("the node", lambda: socket.socket().connect_ex(("127.0.0.1", redis)) == 0)
             tags = "-needs:debug -needs:repl -needs:config-maxmemory -large-memory" + ("" if IS_LONG else " -slow")
             options = ["--ignore-encoding", "--ignore-digest", "--durable", "--clients", "1", "--tags", tags]
             options += [] if name in ["keyspace", "scripting"] else ["--singledb"]
             options += [option for test in SKIPPED for option in ["--skiptest", test]]
-            options += ["--baseport", str(free_port())]
+            options += ["--baseport", str(free_port(PORTS))]
             command = ["./runtest", "--host", "127.0.0.1", "--port", str(redis), *options, "--single", f"unit/{name}"]
             result = subprocess.run(command, cwd=source, capture_output=True, text=True, errors="replace", timeout=600)
-        finally:
-            node.kill()
-            node.wait()
     output = re.sub("\x1b\\[[0-9;]*m", "", result.stdout)
     passed = len(re.findall(r"^\[ok\]", output, re.M))
     # The end of the output repeats all failures.

@@ -9,15 +9,16 @@ Each writes every 10 ms with its default settings, and prints `ok` or `failed`.
 import contextlib
 import itertools
 import os
-import signal
 import socket
 import subprocess
 import sys
 import tempfile
 import threading
 import time
-from collections.abc import Callable
+from functools import partial
 from pathlib import Path
+
+from nodes import Process, free_port, wait_until
 
 HERE = Path(__file__).resolve().parent
 CLIENTS = {
@@ -31,10 +32,7 @@ WATCH = 3
 # Reknit calls a member down after about this time, too. Redis's default is ten times as long.
 DOWN_AFTER_MS = 3000
 
-
-def free_port() -> int:
-    with socket.create_server(("127.0.0.1", 0)) as server:
-        return int(server.getsockname()[1])
+wait_for = partial(wait_until, seconds=120, pause=0.1)
 
 
 def ask(port: int, line: str) -> str:
@@ -42,26 +40,6 @@ def ask(port: int, line: str) -> str:
         connection.sendall(f"{line}\r\n".encode())
         return connection.recv(65536).decode()
     return ""
-
-
-def wait_until(what: str, is_so: Callable[[], bool]) -> None:
-    end = time.monotonic() + 120
-    while not is_so():
-        if time.monotonic() > end:
-            sys.exit(f"FAILED: not within 120 s: {what}")
-        time.sleep(0.1)
-
-
-def start(stack: contextlib.ExitStack, command: list[str], folder: Path, output: int) -> subprocess.Popen[bytes]:
-    process = subprocess.Popen(command, cwd=folder, stdout=output, stderr=subprocess.DEVNULL, start_new_session=True)
-    stack.callback(kill, process)
-    return process
-
-
-def kill(process: subprocess.Popen[bytes]) -> None:
-    if process.poll() is None:
-        os.killpg(process.pid, signal.SIGKILL)
-        process.wait()
 
 
 class Servers:
@@ -87,8 +65,8 @@ class Servers:
             self.commands[port] = [program, *(flags + (join if number else "")).split()]
         self.processes = {port: self.start(port) for port in self.commands}
 
-    def start(self, port: int) -> subprocess.Popen[bytes]:
-        return start(self.stack, self.commands[port], self.folder, subprocess.DEVNULL)
+    def start(self, port: int) -> Process:
+        return self.stack.enter_context(Process(*self.commands[port], cwd=self.folder, is_group=True))
 
     def named(self) -> set[str]:
         """The ports that the Sentinels name."""
@@ -108,7 +86,8 @@ class Servers:
 class Client:
     def __init__(self, stack: contextlib.ExitStack, name: str, sentinels: list[int]) -> None:
         self.name = name
-        self.process = start(stack, [*CLIENTS[name], *map(str, sentinels)], HERE, subprocess.PIPE)
+        self.process = Process(*CLIENTS[name], *sentinels, cwd=HERE, output=subprocess.PIPE, errors=subprocess.DEVNULL, is_group=True)
+        stack.enter_context(self.process)
         self.written: list[float] = []
         self.failed: list[float] = []
         threading.Thread(target=self.listen, daemon=True).start()
@@ -119,7 +98,7 @@ class Client:
 
     def wait_for_writes(self) -> None:
         count = len(self.written)
-        wait_until(f"{self.name} writes", lambda: len(self.written) > count + 10 or self.process.poll() is not None)
+        wait_for(f"{self.name} writes", lambda: len(self.written) > count + 10 or self.process.poll() is not None)
         if self.process.poll() is not None:
             sys.exit(f"FAILED: {self.name} has ended; is it installed?")
 
@@ -139,17 +118,17 @@ def watch(event: str, began: float, clients: list[Client]) -> None:
 
 def main(stack: contextlib.ExitStack) -> None:
     servers = Servers(stack, os.path.abspath(sys.argv[1]))
-    wait_until("the servers are ready", servers.is_whole)
+    wait_for("the servers are ready", servers.is_whole)
     clients = [Client(stack, name, servers.sentinels) for name in sys.argv[2:]]
     for client in clients:
         client.wait_for_writes()
     port = int(servers.named().pop())
     began = time.monotonic()
-    kill(servers.processes[port])
+    servers.processes[port].stop()
     watch("killed", began, clients)
     began = time.monotonic()
     servers.start(port)
-    wait_until("the server has returned", servers.is_whole)
+    wait_for("the server has returned", servers.is_whole)
     watch("returned", began, clients)
     if str(port) in servers.named():
         sys.exit("FAILED: the returned server has taken the clients back")

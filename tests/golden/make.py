@@ -13,9 +13,10 @@ import subprocess
 import sys
 import tempfile
 import time
-from collections.abc import Callable
 from pathlib import Path
 from typing import Any
+
+from nodes import Process, free_port, wait_until
 
 STRATEGIES = ["prefer-network", "prefer-local", "local-over-network", "network-over-local", "fail"]
 POLICIES = ["siblings/=siblings"] + [f"{name}/=history:{name}" for name in STRATEGIES]
@@ -27,9 +28,7 @@ class Node:
     """A running node, and the keys that were written to it."""
 
     def __init__(self, command: list[str], data: Path, name: str, flags: list[str]) -> None:
-        with socket.create_server(("127.0.0.1", 0)) as unused, socket.create_server(("127.0.0.1", 0)) as other:
-            self.port: int = unused.getsockname()[1]
-            self.redis_port: int = other.getsockname()[1]
+        self.port, self.redis_port = free_port(), free_port()
         self.data, self.flags = data, ["--node-id", name, *flags]
         self.command = [*command, "--port", str(self.port), "--data-dir", str(data), *self.flags]
         self.keys: set[str] = set()
@@ -37,13 +36,12 @@ class Node:
         self.start()
 
     def start(self) -> None:
-        self.process = subprocess.Popen(self.command, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
-        atexit.register(self.process.kill)
-        wait_until(lambda: self.ask("GET", "/readyz")[0] == 200)
+        self.process = Process(*self.command)
+        atexit.register(self.process.stop)
+        self.process.wait_until_ready("the node", lambda: self.ask("GET", "/readyz")[0] == 200)
 
     def kill(self) -> None:
-        self.process.kill()
-        self.process.wait()
+        self.process.stop()
 
     def ask(self, method: str, path: str, body: bytes = b"", context: str = "") -> tuple[int, bytes, dict[str, str]]:
         connection = http.client.HTTPConnection("127.0.0.1", self.port, timeout=30)
@@ -85,17 +83,6 @@ class Node:
             versions = json.loads(self.ask("GET", f"/kv/{key}?versions")[1])["versions"]
             shown["transactions"] = [[one[field] for field in ("uuid", "kind", "size", "fate")] for one in versions]
         return shown
-
-
-def wait_until(holds: Callable[[], bool]) -> None:
-    for _ in range(1200):
-        try:
-            if holds():
-                return
-        except OSError:
-            pass
-        time.sleep(0.05)
-    raise TimeoutError("the node did not get ready within a minute")
 
 
 def fill(node: Node, run: int, has_counters: bool) -> None:
@@ -249,7 +236,7 @@ def pair(command: list[str], work: Path, folder: Path, flags: list[str]) -> None
     def agree() -> bool:
         return all(a.shown(key) == b.shown(key) for key in a.keys)
 
-    wait_until(agree)
+    wait_until("both nodes agree", agree)
     b.kill()
     for node, number in ((a, 1), (b, 2)):
         if node is b:
@@ -261,7 +248,7 @@ def pair(command: list[str], work: Path, folder: Path, flags: list[str]) -> None
         save(node, folder / node.data.name, with_copies=False)
     a.start()
     b.start()
-    wait_until(agree)
+    wait_until("both nodes agree", agree)
     (work / "merged.json").write_text(json.dumps({key: a.shown(key) for key in sorted(a.keys)}))
     compress(work / "merged.json", folder / "merged.json")
     a.kill()

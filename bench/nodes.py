@@ -1,0 +1,1 @@
+../.ci/nodes.py
