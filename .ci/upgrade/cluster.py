@@ -2,15 +2,16 @@
 
 import http.client
 import json
-import random
 import signal
 import socket
-import subprocess
 import time
 from collections.abc import Callable, Sequence
 from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
+
+import nodes
+from nodes import Failure, Process, free_port, last_line
 
 # Maximum time in seconds for anything that must happen, and for one request.
 PATIENCE = 120
@@ -20,25 +21,13 @@ NETWORK_ERRORS = (OSError, http.client.HTTPException)
 FAULT_COUNTERS = ("malformed", "corrupt", "rejected")
 
 
-class Failure(Exception):
-    """A broken promise."""
-
-
 def require(is_true: object, problem: str) -> None:
     if not is_true:
         raise Failure(problem)
 
 
 def wait_until(what: str, is_so: Callable[[], object]) -> None:
-    end = time.monotonic() + PATIENCE
-    while time.monotonic() < end:
-        try:
-            if is_so():
-                return
-        except NETWORK_ERRORS:
-            pass
-        time.sleep(0.2)
-    raise Failure(f"not within {PATIENCE} s: {what}")
+    nodes.wait_until(what, is_so, PATIENCE, 0.2, NETWORK_ERRORS)
 
 
 @dataclass(frozen=True)
@@ -65,27 +54,22 @@ class Node:
         self.port, self.redis_port = ports
         self.address = f"127.0.0.1:{self.port}"
         self.data, self.log = folder / name, folder / f"{name}.log"
-        self.process: subprocess.Popen[bytes] | None = None
+        self.process: Process | None = None
         # Whether clients send requests to this node.
         self.is_open = False
         self.stops = 0
 
-    def launch(self, program: Program, *more: str, log: Path | None = None) -> subprocess.Popen[bytes]:
+    def launch(self, program: Program, *more: str, log: Path | None = None) -> Process:
         own = ["--node-id", self.name, "--port", str(self.port), "--redis-port", str(self.redis_port)]
-        command = [str(program.path), "serve", *own, "--data-dir", str(self.data), *self.flags, *program.flags, *more]
-        with (log or self.log).open("ab", buffering=0) as file:
-            file.write(f"=== {program.name}\n".encode())
-            self.process = subprocess.Popen(command, stdout=file, stderr=file)
+        log = log or self.log
+        with log.open("a") as file:
+            file.write(f"=== {program.name}\n")
+        self.process = Process(program.path, "serve", *own, "--data-dir", self.data, *self.flags, *program.flags, *more, output=log)
         return self.process
 
     def start(self, program: Program, *more: str) -> None:
-        process = self.launch(program, *more)
-
-        def is_ready() -> bool:
-            require(process.poll() is None, f"{program.name} does not start on {self.name}: {last_line(self.log)}")
-            return self.ask("GET", "/readyz").status == 200
-
-        wait_until(f"{self.name} is ready with {program.name}", is_ready)
+        name, process = f"{self.name} with {program.name}", self.launch(program, *more)
+        process.wait_until_ready(name, lambda: self.ask("GET", "/readyz").status == 200, PATIENCE, 0.2, NETWORK_ERRORS)
         self.is_open = True
 
     def stop(self, how: signal.Signals = signal.SIGTERM) -> None:
@@ -101,8 +85,7 @@ class Node:
     def kill(self) -> None:
         self.is_open = False
         if self.process:
-            self.process.kill()
-            self.process.wait()
+            self.process.stop()
 
     def check_counters(self) -> None:
         for line in self.ask("GET", "/metrics").body.decode().splitlines():
@@ -152,15 +135,15 @@ class Cluster:
         for node in self.created:
             node.kill()
 
-    def create(self, name: str, has_seeds: bool = True) -> Node:
+    def create(self, name: str, seeds: Sequence[Node] = ()) -> Node:
         """A node with an empty disk. It does not run yet, and is no member."""
-        seeds = ["--seed-nodes", ",".join(node.address for node in self.members)] if has_seeds and self.members else []
-        node = Node(name, self.folder, (free_port(), free_port()), self.flags + seeds)
+        flags = ["--seed-nodes", ",".join(node.address for node in seeds)] if seeds else []
+        node = Node(name, self.folder, (free_port(), free_port()), self.flags + flags)
         self.created.append(node)
         return node
 
     def join(self, program: Program, wait_for_data: Callable[[Node], None]) -> None:
-        node = self.create(f"node{len(self.members) + 1}")
+        node = self.create(f"node{len(self.members) + 1}", self.members)
         node.start(program)
         wait_for_data(node)
         self.members.append(node)
@@ -181,21 +164,3 @@ class Cluster:
         for node in self.members:
             for line in node.log.read_text(errors="replace").splitlines():
                 require(" ERROR " not in line and "panicked" not in line, f"{node.name} has logged: {line}")
-
-
-def last_line(log: Path) -> str:
-    return log.read_text(errors="replace").strip().rpartition("\n")[2]
-
-
-UNUSED_PORTS = random.sample(range(20000, 32000), 1000)
-
-
-def free_port() -> int:
-    """A port below those of outgoing connections. One of them could take the port while its node restarts."""
-    while True:
-        port = UNUSED_PORTS.pop()
-        try:
-            socket.create_server(("127.0.0.1", port)).close()
-        except OSError:
-            continue
-        return port
