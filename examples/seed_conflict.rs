@@ -12,9 +12,9 @@
 use std::path::{Path, PathBuf};
 use std::time::{Duration, SystemTime, UNIX_EPOCH};
 
-use reknit::model::{Dot, Key, Origin, Row, Stamp, Version, WallTime};
-use reknit::storage::engine::Engine;
-use reknit::storage::{Batch, Storage, Table, rows};
+use reknit::internals::model::{Dot, Key, Origin, Row, Stamp, Version, WallTime};
+use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::{Batch, Storage, Table, rows};
 
 /// The key with the conflict.
 pub const KEY: &str = "conflict/color";

@@ -42,52 +42,35 @@
 //!
 //! A node that is still copying data refuses listings and watches, so wait for `caught_up` first. After an
 //! error of the kind `Unconfirmed`, repeat a put or a delete; an increment may count twice. After `Conflict`,
-//! read with `get_all`, and write one value with their tag. The other modules are internal, and the feature
-//! `internals` shows their documentation.
+//! read with `get_all`, and write one value with their tag.
 #![cfg_attr(
-    not(feature = "server"),
-    allow(dead_code, unused_imports, reason = "some items have callers only in the server")
+    not(all(feature = "server", feature = "simulation")),
+    allow(dead_code, unused_imports, reason = "some items have users only in the server or the simulator")
 )]
 
 // The modules are listed in reading order. Each uses only the modules before it; `tests/layers.rs` checks this.
 // Before `driver`, time, randomness and disk are arguments. Only the storage engine and `text` open files.
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod model;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod storage;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod protocol;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod collections;
-#[doc(hidden)]
-pub mod explain;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod node;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod partitioned;
+mod model;
+mod storage;
+mod protocol;
+mod collections;
+mod explain;
+mod node;
+mod partitioned;
 #[cfg(any(test, feature = "simulation"))]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod testing;
-#[doc(hidden)]
-pub mod text;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod driver;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod store;
+mod testing;
+mod text;
+mod driver;
+mod store;
 #[cfg(feature = "server")]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod http;
+mod http;
 #[cfg(feature = "server")]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod api;
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod redis;
+mod api;
+mod redis;
 #[cfg(any(feature = "server", feature = "simulation"))]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod config;
+mod config;
 #[cfg(any(feature = "server", feature = "simulation"))]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod assembly;
+mod assembly;
 #[cfg(feature = "server")]
 mod server;
 #[cfg(feature = "server")]
@@ -95,19 +78,22 @@ mod test_cluster;
 #[cfg(feature = "server")]
 pub mod client;
 #[cfg(feature = "server")]
-#[cfg_attr(not(feature = "internals"), doc(hidden))]
-pub mod cli;
+mod cli;
+#[cfg(feature = "simulation")]
+#[doc(hidden)]
+pub mod internals;
+
+// For the programs of this repository.
+#[cfg(feature = "server")]
+#[doc(hidden)]
+pub use cli::{main, name_commit, serve::main as serve};
 
 #[cfg(feature = "server")]
-#[doc(inline)]
 pub use config::{Config, ConfigError};
-#[doc(inline)]
 pub use model::collection::CollectionKind;
-#[doc(inline)]
 pub use model::{Key, MemberState};
 #[cfg(feature = "server")]
 pub use server::{Server, ServerError};
-#[doc(inline)]
 pub use store::{
     Changes, ClusterMember, CollectionElement, ElementPage, KeyDescription, KeyValue, ListOptions, Mutation,
     NodeEvent, NodeEvents, Page, ReadOptions, Store, StoreError, StoreErrorKind, Tag, Watch,

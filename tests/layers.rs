@@ -29,6 +29,7 @@ const LAYERS: &[&str] = &[
     "test_cluster",
     "client",
     "cli",
+    "internals",
 ];
 
 /// Names that code before `driver` must not use. They would bring in clocks, threads, sockets or locks.

@@ -12,7 +12,7 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD as BASE64;
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use reknit::storage::engine::LAYER_AGE_MAX;
+use reknit::internals::storage::engine::LAYER_AGE_MAX;
 
 use crate::load::{VALUE_BYTES, key};
 use crate::process::{HttpConnection, Server, free_port};

@@ -10,7 +10,7 @@ use anyhow::Result;
 use merkle_search_tree::MerkleSearchTree;
 use merkle_search_tree::diff::diff;
 use negentropy::{Id, Negentropy, NegentropyStorageVector};
-use reknit::model::Key;
+use reknit::internals::model::Key;
 
 use crate::stores::Difference;
 

@@ -6,12 +6,12 @@ use std::time::Duration;
 
 use anyhow::{Context, Result, bail, ensure};
 use bytes::Bytes;
-use reknit::model::{
+use reknit::internals::model::{
     Ack, Address, Condition, Instant, Key, NodeId, Now, Reply, Request, RequestId, WallTime,
 };
-use reknit::node::{Input, Node, Output, Settings};
-use reknit::protocol::wire::codec::{self, Assembler};
-use reknit::storage::engine::Engine;
+use reknit::internals::node::{Input, Node, Output, Settings};
+use reknit::internals::protocol::wire::codec::{self, Assembler};
+use reknit::internals::storage::engine::Engine;
 
 use crate::load;
 use crate::stores::{Difference, Distribution, Store, chosen, keys};

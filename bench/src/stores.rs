@@ -7,14 +7,15 @@ use bytes::Bytes;
 use rand::seq::SliceRandom;
 use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
-use reknit::model::{Dot, Key, NodeId, Now, Origin, Row, Stamp, Version, WallTime};
-use reknit::protocol::anti_entropy::fingerprint::FingerprintKey;
-use reknit::protocol::replica::Replica;
-use reknit::storage::memory::Memory;
-use reknit::storage::rows::Identity;
+use reknit::internals::model::{Dot, Key, NodeId, Now, Origin, Row, Stamp, Version, WallTime};
+use reknit::internals::protocol::anti_entropy::fingerprint::FingerprintKey;
+use reknit::internals::protocol::replica::Replica;
+use reknit::internals::storage::memory::Memory;
+use reknit::internals::storage::rows::Identity;
 
 /// The time of all operations.
-pub const NOW: Now = Now { mono: reknit::model::Instant(Duration::ZERO), wall: WallTime(1_000_000) };
+pub const NOW: Now =
+    Now { mono: reknit::internals::model::Instant(Duration::ZERO), wall: WallTime(1_000_000) };
 
 /// Distribution of the differing keys.
 #[derive(Clone, Copy, PartialEq, Eq)]

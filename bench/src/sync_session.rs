@@ -3,12 +3,14 @@
 use std::time::{Duration, Instant};
 
 use anyhow::{Context, Result, ensure};
-use reknit::protocol::anti_entropy::key_range::KeyRange;
-use reknit::protocol::anti_entropy::reconciler::{Budget, RANGE_BUDGET_MIN, Reconciler, SyncContent};
-use reknit::protocol::anti_entropy::sync_message::{self, SyncMessage};
-use reknit::protocol::replica::Merged;
-use reknit::protocol::wire::codec;
-use reknit::protocol::wire::message::{Data, Message, SyncEqual, SyncOpen};
+use reknit::internals::protocol::anti_entropy::key_range::KeyRange;
+use reknit::internals::protocol::anti_entropy::reconciler::{
+    Budget, RANGE_BUDGET_MIN, Reconciler, SyncContent,
+};
+use reknit::internals::protocol::anti_entropy::sync_message::{self, SyncMessage};
+use reknit::internals::protocol::replica::Merged;
+use reknit::internals::protocol::wire::codec;
+use reknit::internals::protocol::wire::message::{Data, Message, SyncEqual, SyncOpen};
 
 use crate::stores::{NOW, Store};
 

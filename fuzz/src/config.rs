@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use reknit::config::Config;
+use reknit::internals::config::Config;
 
 pub fn run(bytes: &[u8]) {
     let Ok(text) = std::str::from_utf8(bytes) else { return };

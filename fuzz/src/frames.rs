@@ -3,11 +3,11 @@
 
 use arbitrary::{Result, Unstructured};
 use bytes::{Bytes, BytesMut};
-use reknit::driver::tokio_world::frame_codec;
-use reknit::model::{Dot, Entry, Key, Origin, Stamp, Version, WallTime};
-use reknit::protocol::Message;
-use reknit::protocol::wire::codec::{self, Assembler};
-use reknit::protocol::wire::message::Repair;
+use reknit::internals::driver::tokio_world::frame_codec;
+use reknit::internals::model::{Dot, Entry, Key, Origin, Stamp, Version, WallTime};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::codec::{self, Assembler};
+use reknit::internals::protocol::wire::message::Repair;
 use tokio_util::codec::Decoder;
 
 /// Maximum number of messages per input.

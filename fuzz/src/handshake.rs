@@ -4,11 +4,11 @@
 use std::net::SocketAddr;
 
 use axum::http::{HeaderMap, HeaderValue, Method};
-use reknit::driver::tokio_world::authentication::{
+use reknit::internals::driver::tokio_world::authentication::{
     Challenger, ClusterKeys, Me, challenge, read_hello, upgrade_headers,
 };
-use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
-use reknit::model::{Address, NodeId};
+use reknit::internals::driver::tokio_world::{ClusterCredentials, ClusterIdentity};
+use reknit::internals::model::{Address, NodeId};
 
 pub fn run(bytes: &[u8]) {
     let (client, server) = (me("a", 1), me("b", 2));

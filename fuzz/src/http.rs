@@ -8,8 +8,8 @@ use axum::body::Body;
 use axum::http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri};
 use bytes::Bytes;
 use http_body_util::BodyExt;
-use reknit::api;
-use reknit::http::server::{ConnectionInfo, RequestHandler};
+use reknit::internals::api;
+use reknit::internals::http::server::{ConnectionInfo, RequestHandler};
 
 use crate::node::{self, Time, app};
 

@@ -16,9 +16,9 @@ use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use http_body_util::BodyExt;
-use reknit::api::{self, ApiRouter};
-use reknit::cli::import::{self, ImportAction, ImportRecord};
-use reknit::http::server::{ConnectionInfo, RequestHandler};
+use reknit::internals::api::{self, ApiRouter};
+use reknit::internals::cli::import::{self, ImportAction, ImportRecord};
+use reknit::internals::http::server::{ConnectionInfo, RequestHandler};
 use serde_json::{Value, json};
 
 use crate::node::{self, Time, app};

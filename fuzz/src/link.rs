@@ -9,12 +9,12 @@ use std::time::Duration;
 
 use arbitrary::{Result, Unstructured};
 use bytes::Bytes;
-use reknit::model::{Ack, Address, Condition, Instant, Key, NodeId, Request};
-use reknit::protocol::Message;
-use reknit::protocol::link::dialling::with_name;
-use reknit::protocol::link::{LinkFrame, Switch, close_frame, named_address};
-use reknit::protocol::wire::codec;
-use reknit::protocol::wire::message::{ForwardedRequest, Refuse};
+use reknit::internals::model::{Ack, Address, Condition, Instant, Key, NodeId, Request};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::link::dialling::with_name;
+use reknit::internals::protocol::link::{LinkFrame, Switch, close_frame, named_address};
+use reknit::internals::protocol::wire::codec;
+use reknit::internals::protocol::wire::message::{ForwardedRequest, Refuse};
 
 const NODES: usize = 3;
 /// Maximum number of operations per input.

@@ -4,8 +4,8 @@
 //! change what the next one sees. The two halves of each line are also a text and a pattern, for which some laws must hold.
 
 use bytes::Bytes;
-use reknit::api::ApiState;
-use reknit::redis::{RedisReply, RedisService, RedisSession};
+use reknit::internals::api::ApiState;
+use reknit::internals::redis::{RedisReply, RedisService, RedisSession};
 
 use crate::node::{self, Time, app};
 

@@ -5,14 +5,16 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use arbitrary::{Result, Unstructured};
-use reknit::model::{
+use reknit::internals::model::{
     Address, Instant, Member, MemberState, Mode, NodeId, Now, Origin, ProtocolRange, Reply, Request,
     RequestId, WallTime,
 };
-use reknit::node::{Input, Node, Output, Settings};
-use reknit::protocol::Message;
-use reknit::protocol::wire::message::{Gossip, MemberTable, Ping, Pong, ProbeReport, ProbeRequest};
-use reknit::storage::memory::Memory;
+use reknit::internals::node::{Input, Node, Output, Settings};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::message::{
+    Gossip, MemberTable, Ping, Pong, ProbeReport, ProbeRequest,
+};
+use reknit::internals::storage::memory::Memory;
 
 /// Maximum number of inputs to the node.
 const INPUTS_MAX: usize = 60;

@@ -8,13 +8,13 @@ use std::time::Duration;
 use async_trait::async_trait;
 use bytes::Bytes;
 use redb::backends::InMemoryBackend;
-use reknit::api::{App, Info, SharedReader, Tokens};
-use reknit::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
-use reknit::driver::{self, Clock, DurableNotifier, Network};
-use reknit::http::server::{ConnectionMetrics, RequestLimits};
-use reknit::model::{Address, Instant, NodeId, Now, Policies, Policy, Version, WallTime};
-use reknit::node::{Node, Settings};
-use reknit::storage::engine::Engine;
+use reknit::internals::api::{App, Info, SharedReader, Tokens};
+use reknit::internals::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
+use reknit::internals::driver::{self, Clock, DurableNotifier, Network};
+use reknit::internals::http::server::{ConnectionMetrics, RequestLimits};
+use reknit::internals::model::{Address, Instant, NodeId, Now, Policies, Policy, Version, WallTime};
+use reknit::internals::node::{Node, Settings};
+use reknit::internals::storage::engine::Engine;
 use tokio::time::Instant as TokioInstant;
 use tokio_util::sync::CancellationToken;
 
@@ -67,7 +67,7 @@ pub fn app() -> App {
     let (mailbox, mut envelopes) = driver::mailbox();
     let ticking = Arc::clone(&clock);
     tokio::spawn(async move {
-        driver::run(&mut node, ticking.as_ref(), &mut NoNetwork, &mut envelopes).await.map(drop)
+        driver::run(&mut node, ticking.as_ref(), &mut NoNetwork, &mut envelopes, &mut ()).await.map(drop)
     });
     App {
         mailbox,

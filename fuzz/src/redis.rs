@@ -8,7 +8,7 @@ use std::net::SocketAddr;
 use std::sync::LazyLock;
 use std::time::Duration;
 
-use reknit::api::ApiState;
+use reknit::internals::api::ApiState;
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::net::{TcpListener, TcpStream};
 use tokio_util::sync::CancellationToken;
@@ -35,7 +35,7 @@ pub fn run(bytes: &[u8]) {
         let listener = LISTENER.try_clone().and_then(TcpListener::from_std).expect("a socket");
         let address = listener.local_addr().expect("a socket");
         let state = ApiState::new(app(), None);
-        tokio::spawn(reknit::redis::serve(listener, state, None, 8, CancellationToken::new()));
+        tokio::spawn(reknit::internals::redis::serve(listener, state, None, 8, CancellationToken::new()));
 
         let (received, is_whole) = exchange(address, bytes).await;
         assert!(replies(&received).is_some() || !is_whole, "malformed replies: {}", received.escape_ascii());

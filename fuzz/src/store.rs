@@ -9,8 +9,8 @@ use std::sync::{Arc, Mutex};
 
 use arbitrary::{Result, Unstructured};
 use redb::{BackendError, StorageBackend};
-use reknit::storage::engine::Engine;
-use reknit::storage::{Batch, Read, Storage, Table};
+use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::{Batch, Read, Storage, Table};
 
 /// Maximum number of operations per input.
 const STEPS_MAX: usize = 24;

@@ -9,15 +9,17 @@ use std::time::Duration;
 
 use arbitrary::{Result, Unstructured};
 use bytes::Bytes;
-use reknit::model::{Dot, Entry, Instant, Key, NodeId, Now, Origin, Row, Stamp, Version, WallTime};
-use reknit::protocol::anti_entropy::fingerprint::FingerprintKey;
-use reknit::protocol::anti_entropy::key_range::KeyRange;
-use reknit::protocol::anti_entropy::reconciler::{Budget, Reconciler, SyncContent};
-use reknit::protocol::anti_entropy::sync_message;
-use reknit::protocol::conflict::order;
-use reknit::protocol::replica::{Merged, Replica};
-use reknit::storage::memory::Memory;
-use reknit::storage::rows::{self, Identity};
+use reknit::internals::model::{
+    Dot, Entry, Instant, Key, NodeId, Now, Origin, Row, Stamp, Version, WallTime,
+};
+use reknit::internals::protocol::anti_entropy::fingerprint::FingerprintKey;
+use reknit::internals::protocol::anti_entropy::key_range::KeyRange;
+use reknit::internals::protocol::anti_entropy::reconciler::{Budget, Reconciler, SyncContent};
+use reknit::internals::protocol::anti_entropy::sync_message;
+use reknit::internals::protocol::conflict::order;
+use reknit::internals::protocol::replica::{Merged, Replica};
+use reknit::internals::storage::memory::Memory;
+use reknit::internals::storage::rows::{self, Identity};
 
 const NOW: Now = Now { mono: Instant(Duration::ZERO), wall: WallTime(1_000_000) };
 /// Maximum number of keys. From about 1,000 on, ranges are split at the borders of chunks, too.

@@ -2,11 +2,13 @@
 //! may panic, and decoded data must encode to the same bytes.
 
 use bytes::Bytes;
-use reknit::model::Key;
-use reknit::protocol::anti_entropy::sync_message::{self, Writer};
-use reknit::protocol::wire::codec::{Assembler, compressed, encode, frame_around, frame_around_compressed};
-use reknit::storage::backup;
-use reknit::storage::rows::{self, Record};
+use reknit::internals::model::Key;
+use reknit::internals::protocol::anti_entropy::sync_message::{self, Writer};
+use reknit::internals::protocol::wire::codec::{
+    Assembler, compressed, encode, frame_around, frame_around_compressed,
+};
+use reknit::internals::storage::backup;
+use reknit::internals::storage::rows::{self, Record};
 
 pub fn run(bytes: &[u8]) {
     frame(bytes.to_vec().into());

@@ -6,11 +6,11 @@
 use std::time::Duration;
 
 use rand::RngExt;
-use reknit::model::{
+use reknit::internals::model::{
     Address, Member, MemberState, Mode, NodeId, Origin, ProtocolRange, Retired, Stamp, WallTime,
 };
-use reknit::storage::rows::{self, CHUNKS, Identity, MemberRow};
-use reknit::storage::{Batch, Table};
+use reknit::internals::storage::rows::{self, CHUNKS, Identity, MemberRow};
+use reknit::internals::storage::{Batch, Table};
 
 use crate::clocks::START_MILLIS;
 use crate::random;

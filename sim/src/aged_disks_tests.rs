@@ -1,5 +1,5 @@
-use reknit::storage::rows::ChangeLog;
-use reknit::storage::{Storage, memory::Memory};
+use reknit::internals::storage::rows::ChangeLog;
+use reknit::internals::storage::{Storage, memory::Memory};
 
 use super::*;
 

@@ -152,7 +152,7 @@ fn take_question(words: &mut Vec<String>) -> Result<Option<WhyQuestion>, String>
         return Err("'why' needs a node and a key, as in 'why c color at=2.5s'".to_owned());
     }
     let operands = Vec::from_iter(words.drain(start..end).skip(1));
-    let key = reknit::model::Key::from_path(&operands[1])
+    let key = reknit::internals::model::Key::from_path(&operands[1])
         .map_err(|error| format!("'{}' is no key: {error}", operands[1]))?;
     let moments =
         Vec::from_iter(words.extract_if(.., |word| word.trim_start_matches("--").starts_with("at=")));

@@ -10,9 +10,9 @@ pub(crate) mod searches;
 use std::ops::Bound;
 use std::time::Duration;
 
-use reknit::storage::engine::Engine;
-use reknit::storage::memory::Memory;
-use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::memory::Memory;
+use reknit::internals::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 
 use crate::disks::{DiskFault, DiskImage, SimDisk, SimEngine, SyncCrash};
 use crate::scenario::OnCrash;

@@ -12,8 +12,8 @@ use std::io;
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use redb::{BackendError, StorageBackend};
-use reknit::storage::StorageError;
-use reknit::storage::engine::{Engine, Place};
+use reknit::internals::storage::StorageError;
+use reknit::internals::storage::engine::{Engine, Place};
 use reknit_actor_sim::parts::drive::{DiskCallKind, Drive};
 use reknit_actor_sim::parts::file::FileContent;
 

@@ -1,7 +1,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::storage::{Batch, Storage, Table};
+use reknit::internals::storage::{Batch, Storage, Table};
 use reknit_actor_sim::parts::file::SECTOR_BYTES;
 
 use super::*;

@@ -2,8 +2,8 @@
 
 use std::ops::Bound;
 
-use reknit::storage::engine::Engine;
-use reknit::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::{Batch, RawRow, Read, Storage, StorageError, Table};
 use reknit_actor_sim::parts::file::SECTOR_BYTES;
 
 use crate::crash_points::{FORMAT_TURN, batch_of, write_turns};

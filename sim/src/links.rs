@@ -6,9 +6,9 @@ pub use reknit_actor_sim::parts::links::*;
 mod tests {
     use std::time::Duration;
 
-    use reknit::protocol::Message;
-    use reknit::protocol::wire::codec::{self, Assembler};
-    use reknit::protocol::wire::message::Refuse;
+    use reknit::internals::protocol::Message;
+    use reknit::internals::protocol::wire::codec::{self, Assembler};
+    use reknit::internals::protocol::wire::message::Refuse;
 
     use super::*;
 

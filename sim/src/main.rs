@@ -11,7 +11,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
 use anyhow::{Context, Result, bail};
-use reknit::text::printable;
+use reknit::internals::text::printable;
 use reknit_sim::args::{self, Run, SimCommand};
 use reknit_sim::diff;
 use reknit_sim::members::figures;

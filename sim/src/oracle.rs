@@ -21,12 +21,14 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::model::{
+use reknit::internals::model::{
     Dot, DotSet, Entry, Key, PartitionId, Placement, Policies, Request, Stamp, Version, WallTime,
 };
-use reknit::node::{Event, Level};
-use reknit::protocol::Message;
-use reknit::protocol::wire::message::{Data, Durable, Pull, Push, ReadReply, Repair, StepEnd, StepPart};
+use reknit::internals::node::{Event, Level};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::message::{
+    Data, Durable, Pull, Push, ReadReply, Repair, StepEnd, StepPart,
+};
 
 use crate::check::cells::CellChecker;
 use crate::check::clock::ClockBounds;

@@ -8,12 +8,12 @@ use std::fmt::Write;
 use std::ops::Bound;
 use std::time::Duration;
 
-use reknit::model::{Key, PartitionId};
-use reknit::storage::engine::Engine;
-use reknit::storage::gaps::Harm;
-use reknit::storage::partition::{PartitionReader, stored_partitions};
-use reknit::storage::rows::{self, Record};
-use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::model::{Key, PartitionId};
+use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::gaps::Harm;
+use reknit::internals::storage::partition::{PartitionReader, stored_partitions};
+use reknit::internals::storage::rows::{self, Record};
+use reknit::internals::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use crate::disks::damage::{PAGE_BYTES, PageFault, StoreFile};
 use crate::disks::{DiskImage, SimDisk};

@@ -13,10 +13,6 @@ use crate::sweep::{Sweep, SweepPlan};
 
 /// The scenarios in `scenarios/placement/`.
 pub mod scenarios {
-    use reknit::testing::partitions::TestDisk;
-
-    use crate::scenario::Scenario;
-
     /// The names that `scenario=all` stands for.
     pub const NAMES: &[&str] = &[
         "fourth_node_takes_its_share",
@@ -53,11 +49,6 @@ pub mod scenarios {
         "rules_differ_for_long",
         "new_owners_wait_for_the_old_one",
     ];
-
-    /// One of these scenarios. It is the same for all kinds of disks.
-    pub fn find<D: TestDisk>(name: &str) -> Option<Scenario> {
-        NAMES.contains(&name).then(|| super::load(name).ok())?
-    }
 }
 
 /// The arguments of the commands for which `sim partitions WORDS` stands. By default, it plays 100 random runs in the fast world.

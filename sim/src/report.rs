@@ -19,7 +19,7 @@ pub mod writes;
 use std::io::Write;
 use std::time::Duration;
 
-use reknit::text::printable;
+use reknit::internals::text::printable;
 
 use crate::outcome::{RunOutcome, RunVerdict, hex};
 use crate::trace::{TraceDetail, TraceEvent, TraceObserver};

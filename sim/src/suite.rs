@@ -11,14 +11,14 @@ use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
 use anyhow::{Result, anyhow, bail, ensure};
-use reknit::text::printable;
+use reknit::internals::text::printable;
 use reknit_actor_sim::parts::arguments::seeds;
 use reknit_actor_sim::parts::seeds::each_seed;
 use reknit_sim::args::{self, Run, Seeds, SimCommand};
 use reknit_sim::plan;
 use reknit_sim::run::{self, RunOptions, WorldKind};
 use reknit_sim::scenario::Scenario;
-use reknit_sim::scenario::parse::{load, scenarios_in};
+use reknit_sim::scenario::parse::{load, scenarios_in, with_subjects};
 use reknit_sim::world::real;
 
 /// The folders that are played by default. `scenarios/long` takes too long.
@@ -145,9 +145,12 @@ fn load_all(places: Vec<String>) -> Result<Vec<(String, Scenario)>> {
             files.insert(place);
             continue;
         }
-        let names = scenarios_in(folder);
-        ensure!(!names.is_empty(), "the folder {place} has no file that ends in .yaml");
-        files.extend(names.iter().map(|name| folder.join(format!("{name}.yaml")).display().to_string()));
+        let mut found = Vec::new();
+        for folder in with_subjects(folder) {
+            found.extend(scenarios_in(&folder).iter().map(|name| folder.join(format!("{name}.yaml"))));
+        }
+        ensure!(!found.is_empty(), "the folder {place} has no file that ends in .yaml");
+        files.extend(found.iter().map(|file| file.display().to_string()));
     }
     files.into_iter().map(|file| Ok((file.clone(), load(&file)?))).collect()
 }

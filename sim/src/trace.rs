@@ -8,8 +8,8 @@ use std::collections::BTreeSet;
 use std::io::Write;
 use std::time::Duration;
 
-use reknit::model::{Decision, Entry, Key, PartitionId, Placement, Policies, Version};
-use reknit::node::Level;
+use reknit::internals::model::{Decision, Entry, Key, PartitionId, Placement, Policies, Version};
+use reknit::internals::node::Level;
 use serde::{Serialize, Serializer};
 use xxhash_rust::xxh3::Xxh3Default;
 
@@ -206,7 +206,7 @@ pub enum TraceDetail<'a> {
     /// The `max_clock_drift` of the run.
     DriftMax(Duration),
     /// A real process has said when its node joined, and which origin it has. Nobody sees which node has a version first.
-    Introduced(reknit::model::WallTime, Option<reknit::model::Origin>),
+    Introduced(reknit::internals::model::WallTime, Option<reknit::internals::model::Origin>),
     /// Whether the following requests are those of a step of the scenario.
     InStep(bool),
     /// The words after the verb and the key of the request that was just sent, if it has no whole value.

@@ -3,11 +3,11 @@
 
 use std::time::Duration;
 
-use reknit::model::{Address, Key, Reply, Request};
-use reknit::node::{self, Node, Settings};
-use reknit::protocol::Message;
-use reknit::storage::Table;
-use reknit::storage::memory::{Memory, Tables};
+use reknit::internals::model::{Address, Key, Reply, Request};
+use reknit::internals::node::{self, Node, Settings};
+use reknit::internals::protocol::Message;
+use reknit::internals::storage::Table;
+use reknit::internals::storage::memory::{Memory, Tables};
 use reknit_actor::{Actor, Disk, Fatal, Input, Instant, NodeId, Now, Output, Start};
 use reknit_actor_sim::{Cluster, Draws, System, Verb, Violation, run, simulate};
 use reknit_sim::scenario::WriteOptions;

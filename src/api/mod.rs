@@ -92,9 +92,7 @@ use axum::routing::get;
 
 use crate::driver::tokio_world::{Peers, peers};
 use crate::http::server::{ConnectionInfo, RequestHandler, run_to_completion};
-pub use crate::store::{
-    Grant, SharedReader, TTL_MAX, TokenScope, Tokens, TokensError, new_token, prefix_range, random_text,
-};
+pub use crate::store::{SharedReader, TTL_MAX, Tokens, new_token, random_text};
 pub(crate) use export_ends::{BEGINS_EXPORT, ENDS_EXPORT, ExportEnds};
 pub(crate) use member_proof::PROOF_PATH;
 pub use problem::{Code, Problem};

@@ -255,7 +255,7 @@ impl BedSetup {
             let ticking = Arc::clone(&clock);
             tokio::spawn(async move {
                 let (clock, network) = (ticking.as_ref(), &mut NoNetwork);
-                driver::run_observed(&mut node, clock, network, &mut envelopes, &mut observer).await.unwrap();
+                driver::run(&mut node, clock, network, &mut envelopes, &mut observer).await.unwrap();
             });
         }
         let app = App {

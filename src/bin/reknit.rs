@@ -7,6 +7,6 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    reknit::cli::name_commit(reknit_commit::current!());
-    reknit::cli::main()
+    reknit::name_commit(reknit_commit::current!());
+    reknit::main()
 }

@@ -19,7 +19,7 @@ use std::path::Path;
 
 pub use config::Config;
 use config::ConfigDraft;
-pub use error::{ConfigError, FILE_BYTES_MAX, ValueSource};
+pub use error::{ConfigError, ValueSource};
 use given::{GivenText, GivenValue};
 pub use keys::{ConfigKey, KEYS};
 pub use values::{LogFormat, LogLevel};

@@ -25,7 +25,7 @@ use crate::model::{Now, Reply, Request, WallTime};
 use crate::node::{Event, Output};
 pub use reknit_actor::parts::{LoopEnd, MAILBOX_MAX};
 pub use reknit_actor::{Clock, Network, NoAnswer};
-pub use run::{NoObserver, TurnObserver, run, run_observed};
+pub use run::{TurnObserver, run};
 
 /// Runs work beside the loop.
 pub trait Tasks: Send + Sync {

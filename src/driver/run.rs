@@ -62,30 +62,14 @@ pub trait TurnObserver: Send {
     }
 }
 
-/// An observer that does nothing.
-#[derive(Clone, Copy, Debug, Default)]
-pub struct NoObserver;
-
-impl TurnObserver for NoObserver {}
+/// No observer.
+impl TurnObserver for () {}
 
 /// Runs a node until it has left the cluster, or until nobody can send it requests any more.
 ///
 /// # Errors
 /// Fails if the disk is broken. Drop the node then. Its last turn may or may not be durable.
 pub async fn run(
-    node: &mut impl StateMachine,
-    clock: &dyn Clock,
-    network: &mut dyn Network,
-    mailbox: &mut mpsc::Receiver<RequestEnvelope>,
-) -> Result<LoopEnd, StorageError> {
-    run_observed(node, clock, network, mailbox, &mut NoObserver).await
-}
-
-/// Like [`run`], with an observer.
-///
-/// # Errors
-/// Returns the same errors as [`run`].
-pub async fn run_observed(
     node: &mut impl StateMachine,
     clock: &dyn Clock,
     network: &mut dyn Network,

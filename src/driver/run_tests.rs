@@ -157,7 +157,7 @@ async fn a_burst_of_writes_is_answered_after_one_persist() {
     drop(clients);
 
     let mut node = node(disk);
-    let ended = run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
+    let ended = run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::NoClients);
     assert_eq!(recorder.turns.len(), 1);
@@ -203,8 +203,8 @@ async fn syncs_of_clients(sync: Duration, has_second: bool) -> (u32, Duration) {
         tokio::task::yield_now().await;
         if has_second { write(second).await } else { drop(second) }
     };
-    let ((), (), ended) =
-        tokio::join!(biased; write(first), late, run(&mut node, &clock, &mut network, &mut envelopes));
+    let nobody = &mut ();
+    let ((), (), ended) = tokio::join!(biased; write(first), late, run(&mut node, &clock, &mut network, &mut envelopes, nobody));
     ended.unwrap();
     let state = clock.0.0.lock().unwrap();
     let syncs = state.waited.iter().filter(|time| **time == sync).count() as u32;
@@ -231,9 +231,7 @@ async fn turns_are_smaller_after_a_long_pause() {
     (0..1200).for_each(|_| drop(post(&clients, put("k"))));
     drop(clients);
 
-    run_observed(&mut node(disk), &IdleClock::default(), &mut network, &mut envelopes, &mut recorder)
-        .await
-        .unwrap();
+    run(&mut node(disk), &IdleClock::default(), &mut network, &mut envelopes, &mut recorder).await.unwrap();
 
     assert_eq!(recorder.turns.iter().map(|turn| count(turn).2).collect::<Vec<_>>(), [1024, 128, 48]);
 }
@@ -248,7 +246,7 @@ async fn a_turn_handles_a_bounded_number_of_inputs_in_a_fixed_order() {
     drop(clients);
 
     let mut node = node(Memory::default());
-    let ended = run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
+    let ended = run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::NoClients);
     let counts: Vec<_> = recorder.turns.iter().map(|inputs| count(inputs)).collect();
@@ -277,7 +275,7 @@ async fn large_values_end_a_turn_before_its_maximum_count() {
     drop(clients);
 
     let mut node = node(Memory::default());
-    run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
+    run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
 
     let requests: Vec<_> = recorder.turns.iter().map(|inputs| count(inputs).2).collect();
     assert_eq!(requests, [8, 8, 4]);
@@ -295,7 +293,7 @@ async fn invalid_frames_are_dropped_and_later_frames_are_handled() {
     drop(clients);
 
     let mut node = node(Memory::default());
-    run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
+    run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
 
     assert_eq!(recorder.invalid_frames, 3);
     assert_eq!(count(&recorder.turns[0]), (1, 1, 0));
@@ -313,7 +311,7 @@ async fn a_message_in_parts_arrives_whole() {
     drop(clients);
 
     let mut node = node(Memory::default());
-    run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
+    run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await.unwrap();
 
     assert!(matches!(&recorder.turns[0][1], Input::Message { message, .. } if *message == refuse));
 }
@@ -326,7 +324,7 @@ async fn a_failing_disk_ends_the_loop_without_outputs() {
     let mut node = Node::open(disk, settings(), [7; 32], clock.now()).unwrap();
     let mut reply = post(&clients, put("k"));
 
-    let ended = run(&mut node, &clock, &mut network, &mut envelopes).await;
+    let ended = run(&mut node, &clock, &mut network, &mut envelopes, &mut ()).await;
 
     assert!(matches!(ended, Err(StorageError::Disk(_))), "{ended:?}");
     assert!(network.sent.lock().unwrap().is_empty());
@@ -341,7 +339,7 @@ async fn the_power_can_fail_between_persist_and_reply() {
     let mut reply = post(&clients, put("k"));
 
     let mut node = node(Memory::default());
-    let ended = run_observed(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
+    let ended = run(&mut node, &clock, &mut network, &mut envelopes, &mut recorder).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::PowerFailed);
     assert_eq!(reply.try_take(), Some(Err(NoAnswer::Stopped)));
@@ -360,7 +358,7 @@ async fn a_node_that_leaves_answers_first() {
     let (clients, mut envelopes) = mailbox();
     let mut reply = post(&clients, Request::Leave { force: false });
 
-    let ended = run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes).await;
+    let ended = run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes, &mut ()).await;
 
     assert_eq!(ended.unwrap(), LoopEnd::Left);
     assert_eq!(reply.try_take().unwrap().unwrap(), Reply::Done);
@@ -384,7 +382,8 @@ async fn a_node_without_a_network_continues_to_serve_clients() {
         reply
     };
 
-    let (ended, reply) = tokio::join!(run(&mut node, &clock, &mut network, &mut envelopes), client);
+    let nobody = &mut ();
+    let (ended, reply) = tokio::join!(run(&mut node, &clock, &mut network, &mut envelopes, nobody), client);
 
     assert_eq!(ended.unwrap(), LoopEnd::NoClients);
     assert!(matches!(reply, Ok(Reply::Status(_))));
@@ -402,7 +401,7 @@ async fn the_same_inputs_give_the_same_frames() {
         let (clients, mut envelopes) = mailbox();
         let replies: Vec<_> = (0..40).map(|n| post(&clients, put(&format!("k/{n}")))).collect();
         drop(clients);
-        run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes).await.unwrap();
+        run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes, &mut ()).await.unwrap();
         let replies: Vec<_> =
             replies.into_iter().map(|mut reply| reply.try_take().unwrap().unwrap()).collect();
         let sent = network.sent.lock().unwrap().clone();
@@ -417,5 +416,5 @@ fn the_loop_may_run_on_any_thread() {
     fn is_send<T: Send>(_: T) {}
     let (clock, mut network) = (IdleClock::default(), TestNetwork::default());
     let (_, mut envelopes) = mailbox();
-    is_send(run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes));
+    is_send(run(&mut node(Memory::default()), &clock, &mut network, &mut envelopes, &mut ()));
 }

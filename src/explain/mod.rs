@@ -14,10 +14,10 @@ mod rows;
 mod writes;
 
 // `Account`, `Cast` and `KeyFacts` are former names.
-pub use account::{AccountLine, ValueAccount, ValueAccount as Account};
-pub use cast::{KnownCast, KnownCast as Cast, TrueWrite, span_text, value_text, write_id};
+pub use account::{AccountLine, ValueAccount};
+pub use cast::{KnownCast, TrueWrite, value_text, write_id};
 pub use elements::explain;
-pub use facts::{FactsOfKey, FactsOfKey as KeyFacts, RowFacts};
+pub use facts::{FactsOfKey, RowFacts};
 pub use lacks::{Lack, lacks};
 
 #[cfg(test)]

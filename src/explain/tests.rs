@@ -1,5 +1,6 @@
 //! The words for single facts. The simulator's `why_tests.rs` asks whole runs.
 
+use super::cast::span_text;
 use super::*;
 use crate::model::{Causality, Decision, Dot, Key, Origin, Policy, Stamp, Version, WallTime};
 

@@ -8,7 +8,7 @@ use super::dot::Origin;
 use super::member_placement::{MemberPlacement, NEXT_RULES};
 use super::time::WallTime;
 
-pub use reknit_actor::{Address, NameError, NodeId};
+pub use reknit_actor::{Address, NodeId};
 
 /// The state of a member. States are ordered: among records of equal boot count and incarnation, the greater
 /// state wins.

@@ -51,9 +51,7 @@ mod write_clock;
 
 pub use amount::Amount;
 pub use bounds::Bounds;
-pub use causality::{
-    Causality, Edit, EditKind, MajorityEdit, Parent, SideNote, Succession, TransactionId, VersionVector,
-};
+pub use causality::{Causality, Edit, EditKind, Parent, SideNote, Succession, TransactionId, VersionVector};
 pub use cell::Cell;
 pub use cluster_level::{ClusterLevel, Vacant};
 pub use cluster_rules::{ClusterRules, NextRules, RuleWait};

@@ -27,7 +27,7 @@ use super::version::{Entry, Version, VersionId};
 
 // These are also the old paths of the types.
 #[doc(hidden)]
-pub use super::status::{MemberView, PeerStatus, Status, SyncReport};
+pub use super::status::{MemberView, Status, SyncReport};
 
 pub use reknit_actor::RequestId;
 

@@ -13,7 +13,7 @@ use super::time::WallTime;
 
 // These are also the old paths of the types.
 #[doc(hidden)]
-pub use super::dot::{Dot, Origin};
+pub use super::dot::Dot;
 #[doc(hidden)]
 pub use super::time::Stamp;
 

@@ -20,6 +20,7 @@ use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
+use super::ack_wait::{AckWait, WriteBasis};
 use super::procedure::ProcedureRows;
 use super::sync::MajorityWrite;
 use super::{Level, Node, scan};
@@ -33,22 +34,6 @@ pub const ORIGINS_MAX: usize = 1 << 15;
 struct AckOptions {
     ack: Ack,
     timeout: Duration,
-}
-
-/// The copies that a write waits for.
-pub(super) struct AckWait {
-    pub needed: Copies,
-    pub timeout: Duration,
-    pub basis: WriteBasis,
-}
-
-/// The rows on which a write is based.
-#[derive(Clone, Copy, PartialEq, Eq)]
-pub(super) enum WriteBasis {
-    OwnRow,
-    Majority,
-    /// It has asked for those of a majority, but too few nodes have answered in time.
-    TooFewRows,
 }
 
 /// A write that waits for no other node.

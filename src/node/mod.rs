@@ -4,6 +4,7 @@
 //! Outputs leave a node only through `flush`, after the turn's writes are durable. A crash can therefore never undo a
 //! state that the node has already reported to others.
 
+mod ack_wait;
 pub mod buggify;
 mod clients;
 mod collections;

@@ -148,17 +148,6 @@ impl<S: Storage> Node<S> {
         self.cx.replica.set_host_seeks_cluster(host.seeks_cluster);
     }
 
-    /// The other members that are not removed. For each, the number of versions that it lacks, the number that this node
-    /// lacks, and whether both had seen the same versions at its last message.
-    pub fn distances(&self) -> Vec<(NodeId, u64, u64, bool)> {
-        let distance = |peer: NodeId| {
-            let (lag, behind) = self.handshakes.apart(&peer, self.cx.replica.seen());
-            let in_step = self.replication.pulls().status(&peer).1 && lag + behind == 0;
-            (peer, lag, behind, in_step)
-        };
-        self.cx.membership.counted().into_iter().map(distance).collect()
-    }
-
     /// Whether this node's copies count for majorities, or it has announced that they will.
     pub fn is_in_quorum(&self) -> bool {
         self.cx.membership.me().quorum != QuorumState::Outside

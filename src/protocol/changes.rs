@@ -151,15 +151,10 @@ pub struct ChangeStep {
     pub is_whole: bool,
 }
 
-/// The next changes after `cursor`, read from one state of the disk.
+/// The next changes of `keys` after `cursor`, read from one state of the disk. The cursor passes the changes of other keys.
 ///
 /// # Errors
 /// Only when the disk is broken.
-pub fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Result<Look, StorageError> {
-    look_at(store, cursor, bounds, FollowedKeys::ALL)
-}
-
-/// Like [`look`], for some of the keys. The cursor passes the changes of the others.
 pub(crate) fn look_at(
     store: &dyn Read,
     cursor: &ChangeCursor,

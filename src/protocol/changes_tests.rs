@@ -364,3 +364,7 @@ proptest! {
         }
     }
 }
+
+fn look(store: &dyn Read, cursor: &ChangeCursor, bounds: StepBounds) -> Result<Look, StorageError> {
+    look_at(store, cursor, bounds, FollowedKeys::ALL)
+}

@@ -30,6 +30,17 @@ pub(super) struct CommandCall<'a, 't> {
     pub effects: CallEffects,
     #[cfg_attr(not(feature = "lua"), expect(dead_code, reason = "only scripts take steps"))]
     pub script_use: Option<ScriptUse>,
+    #[cfg(feature = "lua")]
+    pub script_commands: ScriptCommands,
+}
+
+/// How a script reaches the commands. `EVAL` is one of them, so the interpreter cannot import their catalogue.
+#[cfg(feature = "lua")]
+#[derive(Clone, Copy)]
+pub(super) struct ScriptCommands {
+    /// Takes the words, and whether the script is read-only.
+    pub run: fn(&mut CommandCall<'_, '_>, &[Bytes], bool) -> ReplyResult,
+    pub is_allowed: fn(&CommandCall<'_, '_>, &[Bytes]) -> ReplyResult,
 }
 
 /// The part of their limits that the scripts of one transaction have used.

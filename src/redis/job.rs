@@ -222,6 +222,8 @@ impl RedisJob {
             is_newcomer,
             effects,
             script_use: None,
+            #[cfg(feature = "lua")]
+            script_commands: super::script_commands::SCRIPT_COMMANDS,
         };
         let reply = match self {
             RedisJob::Single(command) => {

@@ -57,6 +57,8 @@ mod scan_cursors;
 #[cfg(feature = "lua")]
 mod script_cache;
 #[cfg(feature = "lua")]
+mod script_commands;
+#[cfg(feature = "lua")]
 mod scripts;
 mod sent_job;
 mod sentinel;

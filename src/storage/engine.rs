@@ -69,14 +69,14 @@ use compaction::OwnedPlace;
 #[cfg(feature = "server")]
 pub(crate) use directory::{FILE as STORE_FILE, LOG as LOG_FILES};
 use errors::{broken, caught, quietly};
-pub use flush::{Flush, FreeSpace};
+pub use flush::FreeSpace;
 use held_writes::HeldWrites;
 use layer::overlay;
 pub use place::Place;
 use snapshot::{DurableState, Snapshot};
 use turn::Turn;
 use write_ahead::WriteAhead;
-pub use write_ahead::{FlushClock, FlushRunner, LAYER_AGE_MAX, TurnTimes, TurnTimesObserver};
+pub use write_ahead::{FlushClock, FlushRunner, LAYER_AGE_MAX, TurnTimesObserver};
 #[cfg(feature = "server")]
 pub(crate) use {remains::StoreDamage, repair::ExaminedStore};
 

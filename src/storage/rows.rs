@@ -69,8 +69,8 @@ pub(crate) use quarantine::{
     is_orphan, lacks_lost, pin_quarantined, remove_orphan, restorable, searched_dots, unless_outdated,
     was_plain,
 };
-pub use range_digests::{ChunkRow, chunks, put_chunk, put_root, remove_root, root};
-pub(crate) use range_digests::{StoredChunk, chunks_in, put_chunk_with};
+pub(crate) use range_digests::{StoredChunk, chunks_in, put_chunk};
+pub use range_digests::{chunks, put_root, remove_root, root};
 pub(crate) use sets::gc_watermarks_after;
 pub use sets::{
     CHUNKS, Runs, chunk, decode_set, dot_set, encode_set, gc_watermark, gc_watermarks, has_seen,

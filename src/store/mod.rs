@@ -111,10 +111,10 @@ pub(crate) use scan::{ScannedPage, Visit};
 pub use span::prefix_range;
 pub(crate) use span::{KeySpan, group_of};
 pub use state::{Store, StoreParts};
-#[cfg(all(test, feature = "server"))]
-pub(crate) use tokens::hash as token_hash;
 #[cfg(feature = "server")]
-pub use tokens::{Grant, TokenScope, Tokens, TokensError, new_token, random_text};
+pub use tokens::{Grant, TokenScope, Tokens, new_token, random_text};
+#[cfg(all(test, feature = "server"))]
+pub(crate) use tokens::{TokensError, hash as token_hash};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
 pub(crate) use transaction::{Collection, ElementNeed, ElementRange, KeyTransaction, RemoteCaller};
 pub(crate) use transfer::{

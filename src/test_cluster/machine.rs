@@ -65,8 +65,7 @@ struct TestProcess {
 impl TestProcess {
     async fn run(mut self, mut node: impl StateMachine) {
         let observer = &mut DurableTurns(self.notifier);
-        let ended =
-            driver::run_observed(&mut node, &self.clock, &mut self.socket, &mut self.envelopes, observer);
+        let ended = driver::run(&mut node, &self.clock, &mut self.socket, &mut self.envelopes, observer);
         ended.await.expect("a disk in memory does not fail");
     }
 }

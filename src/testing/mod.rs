@@ -8,21 +8,23 @@
 pub mod arbitrary;
 #[cfg(test)]
 pub(crate) mod cases;
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 pub mod cluster;
+#[cfg(test)]
 mod copies;
 #[cfg(test)]
 pub(crate) mod counted_reads;
-#[doc(hidden)]
 pub mod golden;
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 mod notation;
+#[cfg(test)]
 pub mod partitions;
+#[cfg(test)]
 pub(crate) mod stepped;
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 pub mod transcript;
 
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 pub use cluster::Cluster;
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 pub use transcript::transcript;

@@ -115,7 +115,7 @@ pub fn rule(prefix: &str, partitions: u16, replicas: u8, on: Option<&str>) -> Pl
     }
 }
 
-#[cfg(any(test, feature = "testing"))]
+#[cfg(test)]
 impl PartitionedCluster {
     /// An empty cluster with disks in memory.
     pub fn new(seed: u64) -> PartitionedCluster {

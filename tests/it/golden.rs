@@ -2,7 +2,7 @@
 
 use std::path::Path;
 
-use reknit::testing::golden;
+use reknit::internals::testing::golden;
 use serde_json::{Value as Json, json};
 use ureq::http::{Request, Response};
 

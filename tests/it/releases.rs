@@ -8,7 +8,7 @@ use std::io::{BufRead, BufReader, Write};
 use std::net::TcpStream;
 use std::path::Path;
 
-use reknit::model::ClusterLevel;
+use reknit::internals::model::ClusterLevel;
 use serde_json::Value as Json;
 
 use crate::client::Client;

@@ -12,6 +12,7 @@ mod new_nodes;
 mod cluster;
 mod keys;
 mod redis;
+mod sorting;
 
 mod case;
 mod deadlines;

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::{Duration, SystemTime};
 
 use bytes::Bytes;
-use reknit::model::{Entry, Key};
-use reknit::redis::{RedisReply, RedisService};
+use reknit::internals::model::{Entry, Key};
+use reknit::internals::redis::{RedisReply, RedisService};
 use reknit::{Changes, KeyValue, ListOptions, Mutation, ReadOptions, Store, StoreError, StoreErrorKind, Tag};
 
 use super::process::RoundRuntime;

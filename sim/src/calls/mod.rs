@@ -6,8 +6,8 @@
 pub(crate) mod client;
 pub(crate) mod process;
 
-use reknit::storage::{Read, StorageError};
-use reknit::store::SharedReader;
+use reknit::internals::storage::{Read, StorageError};
+use reknit::internals::store::SharedReader;
 
 /// The disks of a world, by the numbers of their nodes.
 pub(crate) trait WorldDisks {

@@ -8,11 +8,11 @@ use std::time::Duration;
 
 use async_trait::async_trait;
 use reknit::Store;
-use reknit::assembly::NodeServices;
-use reknit::config::Config;
-use reknit::driver::{self, Clock, DurableNotifier, RequestEnvelope, Tasks};
-use reknit::model::{Instant, Now};
-use reknit::store::{SharedReader, StoreParts};
+use reknit::internals::assembly::NodeServices;
+use reknit::internals::config::Config;
+use reknit::internals::driver::{self, Clock, DurableNotifier, RequestEnvelope, Tasks};
+use reknit::internals::model::{Instant, Now};
+use reknit::internals::store::{SharedReader, StoreParts};
 use tokio::sync::mpsc;
 
 type Task = Pin<Box<dyn Future<Output = ()> + Send>>;

@@ -43,7 +43,7 @@ fn another_answer_than_the_expected_one_is_a_violation() {
 
 #[test]
 fn the_full_world_takes_more_requests_at_once_than_a_mailbox_holds() {
-    let last = reknit::driver::MAILBOX_MAX + 1;
+    let last = reknit::internals::driver::MAILBOX_MAX + 1;
     let timeline =
         format!("  - 1s put a k/1..{last} offset=0\n  - 1s put a last red\n  - 1500ms read a last is red\n");
 

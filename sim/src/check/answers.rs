@@ -11,8 +11,8 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
 use reknit::StoreErrorKind;
-use reknit::model::{Causality, Key, Policies, Stamp, Version};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Causality, Key, Policies, Stamp, Version};
+use reknit::internals::protocol::conflict::view;
 
 use super::Finding;
 use super::census::{CallScope, Census};
@@ -357,8 +357,9 @@ impl JudgedCall<'_> {
     /// Whether a deadline ends only a part of concurrent increments. Their sum then depends on the node's clock.
     fn outlasts_deadline(&self, key: &Key, row: &[Version]) -> bool {
         let at = |millis| view::values(self.policies.of(key), row, millis);
-        let has_cell =
-            row.iter().any(|version| matches!(version.causality, reknit::model::Causality::Cell(_)));
+        let has_cell = row
+            .iter()
+            .any(|version| matches!(version.causality, reknit::internals::model::Causality::Cell(_)));
         has_cell && row.len() > 1 && at(0) != at(u64::MAX - 1)
     }
 

@@ -1,5 +1,5 @@
-use reknit::model::{Dot, Origin, PartitionId, Placement, Row, WallTime};
-use reknit::storage::rows::Record;
+use reknit::internals::model::{Dot, Origin, PartitionId, Placement, Row, WallTime};
+use reknit::internals::storage::rows::Record;
 
 use super::*;
 use crate::check::census::CountedReplica;

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Bounds, Entry};
-use reknit::protocol::Message;
-use reknit::protocol::replication::push::size;
-use reknit::protocol::wire::message::Data;
+use reknit::internals::model::{Bounds, Entry};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::replication::push::size;
+use reknit::internals::protocol::wire::message::Data;
 
 use super::promises::BOUNDED;
 use super::{Dump, Finding};

@@ -6,10 +6,10 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{
+use reknit::internals::model::{
     Causality, Dot, Key, Lifetime, Policies, Refusal, Reply, Request, Stamp, Version, WallTime,
 };
-use reknit::protocol::conflict::view;
+use reknit::internals::protocol::conflict::view;
 
 use super::clock::ClockBounds;
 use super::dump::Dump;

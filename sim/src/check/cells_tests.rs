@@ -1,4 +1,4 @@
-use reknit::model::{Ack, Condition, DotSet, Origin};
+use reknit::internals::model::{Ack, Condition, DotSet, Origin};
 
 use super::*;
 

@@ -4,12 +4,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Bound;
 
-use reknit::model::{Dot, Key, PartitionId, Placement, QuorumState, Version};
-use reknit::storage::partition::{PartitionReader, stored_partitions};
-use reknit::storage::rows::{self, Record};
-use reknit::storage::split::stored_rules;
-use reknit::storage::{Read, StorageError};
-use reknit::store::prefix_range;
+use reknit::internals::model::{Dot, Key, PartitionId, Placement, QuorumState, Version};
+use reknit::internals::storage::partition::{PartitionReader, stored_partitions};
+use reknit::internals::storage::rows::{self, Record};
+use reknit::internals::storage::split::stored_rules;
+use reknit::internals::storage::{Read, StorageError};
+use reknit::internals::store::prefix_range;
 
 /// The keys that a call is about.
 #[derive(Clone, Debug)]

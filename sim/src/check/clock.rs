@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Stamp, Version, WallTime};
+use reknit::internals::model::{Stamp, Version, WallTime};
 
 /// The greatest error of any node's wall clock at any moment of the run. If the bounds are not set, the only check is
 /// that a write is later than the versions of its own key.
@@ -81,7 +81,7 @@ pub fn judge_lead(
 #[cfg(test)]
 mod tests {
     use bytes::Bytes;
-    use reknit::model::{Dot, Origin};
+    use reknit::internals::model::{Dot, Origin};
 
     use super::*;
 

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Key, Version};
-use reknit::protocol::conflict::history;
+use reknit::internals::model::{Key, Version};
+use reknit::internals::protocol::conflict::history;
 
 use super::dump::Dump;
 use super::version_text::VersionText;

@@ -5,8 +5,8 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::{Key, Policies, Policy, Reply, Request};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Key, Policies, Policy, Reply, Request};
+use reknit::internals::protocol::conflict::view;
 
 use super::dump::Dump;
 use super::promises::COUNT;

@@ -1,4 +1,4 @@
-use reknit::model::{Condition, Lifetime};
+use reknit::internals::model::{Condition, Lifetime};
 
 use super::*;
 

@@ -2,11 +2,11 @@
 
 use std::ops::Bound::Excluded;
 
-use reknit::collections::check_index;
-use reknit::model::PartitionId;
-use reknit::model::Policies;
-use reknit::storage::partition::PartitionReader;
-use reknit::storage::{Read, Table};
+use reknit::internals::collections::check_index;
+use reknit::internals::model::PartitionId;
+use reknit::internals::model::Policies;
+use reknit::internals::storage::partition::PartitionReader;
+use reknit::internals::storage::{Read, Table};
 
 use super::dump::PlacedDisk;
 use super::promises::{EVIDENCE, IDX, INDEX, MERK};
@@ -61,10 +61,10 @@ fn judge_evidence(store: &(impl Read + ?Sized)) -> Option<String> {
 mod tests {
     use std::ops::Bound;
 
-    use reknit::model::{Instant, Key, Now, RequestId, Row, WallTime};
-    use reknit::node::{Input, Node};
-    use reknit::storage::memory::Memory;
-    use reknit::storage::{Batch, Storage, Table, rows};
+    use reknit::internals::model::{Instant, Key, Now, RequestId, Row, WallTime};
+    use reknit::internals::node::{Input, Node};
+    use reknit::internals::storage::memory::Memory;
+    use reknit::internals::storage::{Batch, Storage, Table, rows};
 
     use super::*;
     use crate::scenario::{Scenario, WriteOptions};

@@ -1,6 +1,6 @@
 //! DOT: a dot names one write, in all replies, messages and records, even after disks were replaced.
 
-use reknit::model::{Key, Version, VersionId};
+use reknit::internals::model::{Key, Version, VersionId};
 
 use super::facts::{Facts, KeyNo, VersionFacts};
 use super::no_invention::{ClockQuality, KeyOperation, has_deadline};

@@ -5,9 +5,11 @@ use std::collections::{BTreeMap, BTreeSet, btree_map};
 use std::ops::{Bound, Deref, DerefMut};
 use std::sync::Arc;
 
-use reknit::model::{DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Version};
-use reknit::storage::partition::{self, PartitionReader};
-use reknit::storage::{Read, StorageError, Table, rows, split};
+use reknit::internals::model::{
+    DotSet, Key, MemberState, NodeId, PartitionId, Placement, QuorumState, Version,
+};
+use reknit::internals::storage::partition::{self, PartitionReader};
+use reknit::internals::storage::{Read, StorageError, Table, rows, split};
 
 /// All records of one node or disk, and its dot sets. Dereferences to the map of records.
 #[derive(Clone, Debug, Default, PartialEq, Eq)]

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Dot, DotSet, Key, Stamp, Version, VersionId, WallTime};
-use reknit::storage::rows::CHUNKS;
+use reknit::internals::model::{Dot, DotSet, Key, Stamp, Version, VersionId, WallTime};
+use reknit::internals::storage::rows::CHUNKS;
 
 use super::no_invention::{KeyOperation, SubmittedWrites};
 use super::rank::VersionRank;

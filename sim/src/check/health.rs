@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{NodeId, Trouble, TroubleKind};
+use reknit::internals::model::{NodeId, Trouble, TroubleKind};
 
 /// A node ignores steps of its clock of up to 5 s, and so may its peer.
 const UNNOTICED_STEPS: Duration = Duration::from_secs(12);

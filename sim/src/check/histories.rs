@@ -7,11 +7,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use reknit::model::{
+use reknit::internals::model::{
     Dot, DotSet, Edit, EditKind, Key, Policies, Policy, Request, Strategy, Version, VersionVector,
 };
-use reknit::protocol::conflict::history::{self, Dag, Transaction, View};
-use reknit::protocol::conflict::order;
+use reknit::internals::protocol::conflict::history::{self, Dag, Transaction, View};
+use reknit::internals::protocol::conflict::order;
 
 use super::dump::Dump;
 use super::promises::{DOT, HIST, NOINV};

@@ -1,5 +1,5 @@
-use reknit::model::{Origin, Parent, Stamp, WallTime};
-use reknit::protocol::conflict::history::transaction::causality;
+use reknit::internals::model::{Origin, Parent, Stamp, WallTime};
+use reknit::internals::protocol::conflict::history::transaction::causality;
 
 use super::*;
 

@@ -4,8 +4,8 @@
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use reknit::model::{Dot, Key, Origin};
-use reknit::storage::{Read, StorageError, Table, rows};
+use reknit::internals::model::{Dot, Key, Origin};
+use reknit::internals::storage::{Read, StorageError, Table, rows};
 
 /// Compares the log of a store with its records. Ignores keys with a corrupt record.
 pub fn judge(store: &(impl Read + ?Sized)) -> Option<String> {
@@ -52,9 +52,9 @@ fn difference(store: &(impl Read + ?Sized)) -> Result<Option<String>, StorageErr
 
 #[cfg(test)]
 mod tests {
-    use reknit::model::{Row, Stamp, Version, WallTime};
-    use reknit::storage::memory::Memory;
-    use reknit::storage::{Batch, Storage};
+    use reknit::internals::model::{Row, Stamp, Version, WallTime};
+    use reknit::internals::storage::memory::Memory;
+    use reknit::internals::storage::{Batch, Storage};
 
     use super::*;
 

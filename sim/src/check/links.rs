@@ -5,7 +5,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use super::Finding;
 use super::promises::{ARRIVES, QUEUED, THRIFT};

@@ -5,7 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Ack, Key, Reply, Request, Stamp};
+use reknit::internals::model::{Ack, Key, Reply, Request, Stamp};
 
 use super::Finding;
 use super::promises::MAJ;
@@ -127,7 +127,7 @@ impl MajorityChecker {
 mod tests {
     use std::time::Duration;
 
-    use reknit::model::{Condition, Dot, Origin, VersionId};
+    use reknit::internals::model::{Condition, Dot, Origin, VersionId};
 
     use super::*;
 

@@ -16,11 +16,11 @@ use std::collections::BTreeMap;
 use std::fmt;
 use std::time::Duration;
 
-use reknit::model::{Member, MemberState, NodeId, WallTime};
-use reknit::node::settings::Timing;
-use reknit::protocol::Message;
-use reknit::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};
-use reknit::storage::{Read, StorageError, rows};
+use reknit::internals::model::{Member, MemberState, NodeId, WallTime};
+use reknit::internals::node::settings::Timing;
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};
+use reknit::internals::storage::{Read, StorageError, rows};
 
 use super::promises::{L_REJOIN, MEM_ACC, MEM_COMP, MEM_MONO, NOFLAP, NOGHOST, QUIET};
 use super::violation::Finding;

@@ -1,7 +1,7 @@
 //! Each promise is violated by one example and kept by a similar one.
 
-use reknit::model::{Address, Mode, ProtocolRange};
-use reknit::protocol::wire::message::Gossip;
+use reknit::internals::model::{Address, Mode, ProtocolRange};
+use reknit::internals::protocol::wire::message::Gossip;
 
 use super::*;
 

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Version, WallTime};
+use reknit::internals::model::{Causality, Version, WallTime};
 
 /// A client's operation on one key.
 #[derive(Clone, Debug, PartialEq, Eq)]

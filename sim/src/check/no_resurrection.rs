@@ -1,6 +1,6 @@
 //! NORES: a deleted value stays deleted.
 
-use reknit::model::Causality;
+use reknit::internals::model::Causality;
 
 use super::facts::{Facts, Floor, KeyNo, VersionNo};
 use super::rank::VersionRank;

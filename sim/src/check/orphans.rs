@@ -4,9 +4,9 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::{Key, Lifetime, Refusal, Reply, Request, Stamp, Version};
-use reknit::protocol::Message;
-use reknit::protocol::conflict::history::misses_deletes_from;
+use reknit::internals::model::{Key, Lifetime, Refusal, Reply, Request, Stamp, Version};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::conflict::history::misses_deletes_from;
 
 use super::promises::DUR;
 use super::{Dump, Finding};

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Key, PartitionId, Policies, Policy, Version};
+use reknit::internals::model::{Key, PartitionId, Policies, Policy, Version};
 
 use super::dump::{Dump, StoredReplica};
 use super::promises::{DROP, HELD};

@@ -1,4 +1,4 @@
-use reknit::model::{Dot, Origin, Stamp, WallTime};
+use reknit::internals::model::{Dot, Origin, Stamp, WallTime};
 
 use super::*;
 use crate::check::dump::PlacedDisk;

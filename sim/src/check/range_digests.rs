@@ -1,9 +1,9 @@
 //! MERK: the range digests stored on a disk equal those computed from its records.
 
-use reknit::model::Policies;
-use reknit::protocol::anti_entropy::chunks;
-use reknit::protocol::anti_entropy::fingerprint::FingerprintKey;
-use reknit::storage::Read;
+use reknit::internals::model::Policies;
+use reknit::internals::protocol::anti_entropy::chunks;
+use reknit::internals::protocol::anti_entropy::fingerprint::FingerprintKey;
+use reknit::internals::storage::Read;
 
 /// Computes the range digests of a store again and compares them. All simulated nodes use the empty secret.
 pub fn judge(store: &(impl Read + ?Sized)) -> Option<String> {

@@ -3,7 +3,7 @@
 
 use std::cmp::Ordering;
 
-use reknit::model::{Version, VersionId};
+use reknit::internals::model::{Version, VersionId};
 
 /// A version's place in the order of its key. The later timestamp wins, then the tombstone, the greater
 /// number of votes, the author that joined first, and the greater dot.

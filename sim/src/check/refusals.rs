@@ -5,7 +5,7 @@
 use std::time::Duration;
 
 use reknit::StoreErrorKind;
-use reknit::model::{Ack, Condition, Reply, Request};
+use reknit::internals::model::{Ack, Condition, Reply, Request};
 
 use super::Finding;
 use super::answers::CallAnswer;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::DotSet;
+use reknit::internals::model::DotSet;
 
 use super::dump::Dump;
 
@@ -30,7 +30,7 @@ pub fn judge(dumps: &BTreeMap<String, Dump>) -> Vec<(String, String)> {
 mod tests {
     use std::time::Duration;
 
-    use reknit::model::{Dot, Origin};
+    use reknit::internals::model::{Dot, Origin};
 
     use super::*;
     use crate::check::Phase;

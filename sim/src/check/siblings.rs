@@ -8,8 +8,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime};
-use reknit::protocol::conflict::{order, siblings};
+use reknit::internals::model::{
+    Causality, Condition, Dot, DotSet, Key, Policies, Policy, Request, Version, WallTime,
+};
+use reknit::internals::protocol::conflict::{order, siblings};
 
 use super::dump::Dump;
 use super::promises::{DOT, NOINV, SIB};

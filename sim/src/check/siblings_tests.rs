@@ -1,4 +1,4 @@
-use reknit::model::{Causality, Origin, Stamp, WallTime};
+use reknit::internals::model::{Causality, Origin, Stamp, WallTime};
 
 use super::*;
 

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Dot, Key, Origin, Refusal, Reply, Request};
+use reknit::internals::model::{Dot, Key, Origin, Refusal, Reply, Request};
 
 use super::version_text::ValueText;
 use crate::clocks::START_MILLIS;

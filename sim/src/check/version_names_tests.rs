@@ -1,4 +1,4 @@
-use reknit::model::{Stamp, VersionId};
+use reknit::internals::model::{Stamp, VersionId};
 
 use super::*;
 use crate::scenario::WriteOptions;

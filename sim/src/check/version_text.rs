@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-use reknit::model::Version;
+use reknit::internals::model::Version;
 
 /// Displays a version as `"red" @1000.0 000000000000000a:1`, or as `tombstone @…`.
 pub struct VersionText<'a>(pub &'a Version);

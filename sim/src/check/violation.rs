@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use reknit::model::{Key, PartitionId};
+use reknit::internals::model::{Key, PartitionId};
 
 /// A violation as a check finds it. The oracle or the harness adds the time and the node.
 #[derive(Clone, Debug, PartialEq, Eq)]

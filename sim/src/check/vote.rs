@@ -7,7 +7,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Dot, Version};
+use reknit::internals::model::{Dot, Version};
 
 use super::Dump;
 use super::facts::{Facts, KeyNo};

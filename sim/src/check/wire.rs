@@ -1,7 +1,7 @@
 //! WIRE: a message survives encoding and decoding unchanged.
 
-use reknit::protocol::Message;
-use reknit::protocol::wire::codec::{Assembler, encode};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::codec::{Assembler, encode};
 
 /// Encodes a message, decodes its frames and compares the results.
 pub fn judge(message: &Message) -> Option<String> {
@@ -26,7 +26,7 @@ pub fn judge(message: &Message) -> Option<String> {
 
 #[cfg(test)]
 mod tests {
-    use reknit::protocol::wire::message::Refuse;
+    use reknit::internals::protocol::wire::message::Refuse;
 
     use super::*;
 

@@ -1,6 +1,6 @@
 //! The whole campaigns, for `sim searches`. Each panics if it finds a fault.
 
-use reknit::testing::golden;
+use reknit::internals::testing::golden;
 
 use super::*;
 

@@ -4,8 +4,8 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use reknit::storage::engine::{Engine, FlushClock, LAYER_AGE_MAX};
-use reknit::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::storage::engine::{Engine, FlushClock, LAYER_AGE_MAX};
+use reknit::internals::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::PoweredDisk;
 

@@ -7,8 +7,8 @@ use std::fmt::Write;
 use std::time::Duration;
 
 use rand::RngExt;
-use reknit::model::MemberState;
-use reknit::protocol::timing::Timing;
+use reknit::internals::model::MemberState;
+use reknit::internals::protocol::timing::Timing;
 
 use super::world::{MembershipWorld, TrackedFact, id, network};
 use crate::random;

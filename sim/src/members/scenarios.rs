@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{MemberState, ProtocolRange};
-use reknit::protocol::timing::Timing;
+use reknit::internals::model::{MemberState, ProtocolRange};
+use reknit::internals::protocol::timing::Timing;
 
 use super::world::{MemberSetup, MembershipWorld, address, id, network, setups};
 

@@ -5,15 +5,17 @@ use std::time::Duration;
 
 use bytes::Bytes;
 use rand_chacha::ChaCha8Rng;
-use reknit::model::{Address, Instant, Member, MemberState, Mode, NodeId, Now, ProtocolRange, WallTime};
-use reknit::protocol::Message;
-use reknit::protocol::membership::Membership;
-use reknit::protocol::outbox::{Action, Event, Outbox};
-use reknit::protocol::timing::Timing;
-use reknit::protocol::wire::codec::{self, Assembler};
-use reknit::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};
-use reknit::storage::memory::{Memory, Tables};
-use reknit::storage::{Batch, Storage, rows};
+use reknit::internals::model::{
+    Address, Instant, Member, MemberState, Mode, NodeId, Now, ProtocolRange, WallTime,
+};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::membership::Membership;
+use reknit::internals::protocol::outbox::{Action, Event, Outbox};
+use reknit::internals::protocol::timing::Timing;
+use reknit::internals::protocol::wire::codec::{self, Assembler};
+use reknit::internals::protocol::wire::message::{Gossip, MemberTable, Ping, Pong};
+use reknit::internals::storage::memory::{Memory, Tables};
+use reknit::internals::storage::{Batch, Storage, rows};
 
 use crate::event_loop::{EventLoop, NextEvent};
 use crate::links::SimLinks;

@@ -10,7 +10,7 @@ use crate::crash_points::{self, Failure};
 use crate::members::scenarios;
 use crate::panics::catch_panic;
 use crate::run::{self, RunOptions, WorldKind};
-use crate::scenario::parse::{all_scenarios, load, scenarios_in};
+use crate::scenario::parse::{all_scenarios, load, scenarios_in, with_subjects};
 use crate::scenario::{OnCrash, Scenario};
 use crate::{file_damage, plan, shrink};
 
@@ -93,7 +93,8 @@ pub fn hunt_with(mutant: Option<&Mutant>, shrinking: Shrinking) -> Result<Option
         let last = mutant.and_then(|mutant| last_scenario(&table, &mutant.id));
         let mut names = Vec::from_iter(all_scenarios());
         // Regressions are short, and each was written for a bug.
-        let regressions = scenarios_in(&source::workspace().join("scenarios/regressions"));
+        let subjects = with_subjects(&source::workspace().join("scenarios/regressions"));
+        let regressions: Vec<String> = subjects.iter().flat_map(|folder| scenarios_in(folder)).collect();
         names.sort_by_key(|name| {
             (Some(name.as_str()) != named, Some(name.as_str()) != last, !regressions.contains(name))
         });

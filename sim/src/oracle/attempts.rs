@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Key, Reply, Request, WallTime};
+use reknit::internals::model::{Key, Reply, Request, WallTime};
 
 use super::OpId;
 

@@ -5,9 +5,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::Key;
-use reknit::node::Event;
-use reknit::protocol::Message;
+use reknit::internals::model::Key;
+use reknit::internals::node::Event;
+use reknit::internals::protocol::Message;
 
 /// The last question of each node about one group of keys.
 #[derive(Debug, Default)]
@@ -79,7 +79,7 @@ fn names(text: &str, key: &Key) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use reknit::protocol::outbox::Level;
+    use reknit::internals::protocol::outbox::Level;
 
     use super::*;
 

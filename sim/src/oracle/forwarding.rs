@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{Key, Refusal, Reply, Request, WallTime};
-use reknit::protocol::wire::message::{ForwardedReply, ForwardedRequest};
+use reknit::internals::model::{Key, Refusal, Reply, Request, WallTime};
+use reknit::internals::protocol::wire::message::{ForwardedReply, ForwardedRequest};
 
 use super::attempts::{Asked, Attempt, Forwarding};
 use super::groups::Groups;

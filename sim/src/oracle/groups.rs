@@ -15,11 +15,11 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::model::{
+use reknit::internals::model::{
     Ack, Condition, DotSet, Key, PartitionId, Placement, Policies, Reply, Request, VersionId, WallTime,
 };
-use reknit::node::Event;
-use reknit::protocol::Message;
+use reknit::internals::node::Event;
+use reknit::internals::protocol::Message;
 
 use super::attempts::Forwarding;
 use super::confirmations::HandoffAnswers;
@@ -154,7 +154,7 @@ impl Groups {
     }
 
     /// A transaction of a history has reached its first disk.
-    pub(crate) fn edit_written(&mut self, node: &str, key: Key, version: reknit::model::Version) {
+    pub(crate) fn edit_written(&mut self, node: &str, key: Key, version: reknit::internals::model::Version) {
         let group = self.group_of(&key);
         self.groups[group].oracle.histories.written(node, key, version);
     }

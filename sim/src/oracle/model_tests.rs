@@ -7,13 +7,13 @@ use std::time::Duration;
 use bytes::Bytes;
 use rand::RngExt;
 use rand_chacha::ChaCha8Rng;
-use reknit::model::{
+use reknit::internals::model::{
     Ack, Condition, Dot, Entry, Key, Origin, Refusal, Reply, Request, Stamp, Version, WallTime,
 };
-use reknit::protocol::DotSet;
-use reknit::protocol::Message;
-use reknit::protocol::conflict::order;
-use reknit::protocol::wire::message::{Durable, Push};
+use reknit::internals::protocol::DotSet;
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::conflict::order;
+use reknit::internals::protocol::wire::message::{Durable, Push};
 
 use super::{OpId, Oracle};
 use crate::check::clock::ClockBounds;

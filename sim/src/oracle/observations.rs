@@ -27,13 +27,13 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{
+use reknit::internals::model::{
     Ack, Condition, Dot, Entry, Key, Mode, Origin, Refusal, Reply, Request, Stamp, Version, WallTime,
 };
-use reknit::node::{Event, Level};
-use reknit::protocol::gc::dot_digest::DotDigest;
-use reknit::protocol::wire::message::{Durable, Evidence, Pull, Push, Selection};
-use reknit::protocol::{DotSet, Message};
+use reknit::internals::node::{Event, Level};
+use reknit::internals::protocol::gc::dot_digest::DotDigest;
+use reknit::internals::protocol::wire::message::{Durable, Evidence, Pull, Push, Selection};
+use reknit::internals::protocol::{DotSet, Message};
 
 use super::{OpId, Oracle};
 use crate::check::clock::ClockBounds;

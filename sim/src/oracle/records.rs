@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Dot, DotSet, Key, Version};
+use reknit::internals::model::{Dot, DotSet, Key, Version};
 
 use super::tally::CountedEvent;
 use super::{Oracle, Sighting};
@@ -359,7 +359,7 @@ impl Oracle {
     }
 
     /// The latest time that any clock may have shown by now.
-    pub(super) fn fastest_clock(&self, at: Duration) -> Option<reknit::model::WallTime> {
+    pub(super) fn fastest_clock(&self, at: Duration) -> Option<reknit::internals::model::WallTime> {
         self.facts.fastest_clock.max(self.clock_bounds.map(|bounds| bounds.fastest(at)))
     }
 

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{PartitionId, Refusal, Reply, Stamp, Version, VersionId};
+use reknit::internals::model::{PartitionId, Refusal, Reply, Stamp, Version, VersionId};
 
 use super::tally::CountedEvent;
 use super::{ClientOp, MultiVersionWrite, OpId, OpState, Oracle, Sighting};

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use reknit::model::steps::{AtomicStep, StepAction};
-use reknit::model::{Ack, Condition, Lifetime, Reply, Request};
+use reknit::internals::model::steps::{AtomicStep, StepAction};
+use reknit::internals::model::{Ack, Condition, Lifetime, Reply, Request};
 
 /// The request that does the same as a step. `None` if the step writes nothing.
 pub(crate) fn write_of(AtomicStep { key, action, .. }: &AtomicStep) -> Option<Request> {

@@ -3,7 +3,7 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::Dot;
+use reknit::internals::model::Dot;
 
 use crate::check::facts::{Facts, VersionFacts, VersionNo};
 

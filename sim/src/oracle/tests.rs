@@ -3,7 +3,7 @@
 use super::observations::{codes, judge};
 use crate::check::dump::AccountedFor;
 use expect_test::{Expect, expect};
-use reknit::model::{Dot, DotSet, Origin, Retired};
+use reknit::internals::model::{Dot, DotSet, Origin, Retired};
 
 #[track_caller]
 fn passes(observations: &str) {

@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Key, Policy};
+use reknit::internals::model::{Key, Policy};
 
 use super::RUN_TIME;
 use super::catalogue::{CALLS_PERCENT, LARGE_LISTINGS_PERCENT};

@@ -4,7 +4,7 @@
 
 use std::time::Duration;
 
-use reknit::model::Lifetime;
+use reknit::internals::model::Lifetime;
 
 use super::RUN_TIME;
 use super::draws::Draws;

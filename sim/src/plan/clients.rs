@@ -3,7 +3,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Ack, Key, Policies, Policy};
+use reknit::internals::model::{Ack, Key, Policies, Policy};
 
 use super::RUN_TIME;
 use super::catalogue::percent;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::Policy;
+use reknit::internals::model::Policy;
 
 use crate::referee::collections::kind_of;
 use crate::referee::loss_notes::CLOCK_ERROR_MAX;

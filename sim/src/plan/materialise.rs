@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use rand::RngExt;
 use rand::distr::uniform::SampleUniform;
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use super::draws::Draws;
 use crate::random::stream;

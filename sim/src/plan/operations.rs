@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use super::draws::Draws;
 use crate::scenario::power::{PowerState, PowerStates};

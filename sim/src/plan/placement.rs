@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Labels, Placement, PlacementRule};
+use reknit::internals::model::{Labels, Placement, PlacementRule};
 
 use super::RUN_TIME;
 use super::draws::Draws;

@@ -164,7 +164,7 @@ fn features(run: &Scenario) -> BTreeSet<&'static str> {
     for timed in &run.timeline {
         if let Step::Put { options, value, .. } = &timed.step {
             add("ttl", options.ttl.is_some());
-            add("ack", options.ack != reknit::model::Ack::Local);
+            add("ack", options.ack != reknit::internals::model::Ack::Local);
             add("large value", value.len() > 65_536);
         }
     }

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use reknit::model::Strategy;
+use reknit::internals::model::Strategy;
 
 use super::draws::Draws;
 use crate::check::refusals::ADAPT_TIME_MAX;

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use reknit::model::{Policies, Policy, Strategy};
-use reknit::node::buggify::RareBehavior;
-use reknit::node::settings::CollisionRule;
+use reknit::internals::model::{Policies, Policy, Strategy};
+use reknit::internals::node::buggify::RareBehavior;
+use reknit::internals::node::settings::CollisionRule;
 
 use super::catalogue::{KNOB_PERCENT, percent};
 use super::draws::Draws;

@@ -55,7 +55,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     let key = rng.weighted(&[(3, "k"), (2, "cell/k"), (1, "c/k"), (2, "s/k"), (1, "h/k")]);
     let key = if commands.is_some() { "k" } else { key };
     let (partitions, replicas) = (u64::from(rng.chance(25)), rng.number(2, nodes.len() as u64));
-    let strategy = *Draws::of(seed, "tiny strategy").pick(&reknit::model::Strategy::ALL);
+    let strategy = *Draws::of(seed, "tiny strategy").pick(&reknit::internals::model::Strategy::ALL);
     let mut config = format!("tombstone_grace: {}", rng.pick(&["200ms", "200ms", "1s"]));
     config.extend(
         POLICIES

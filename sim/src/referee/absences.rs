@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Dot, Key, Policy};
+use reknit::internals::model::{Dot, Key, Policy};
 
 use super::state::{Absence, Referee};
 

@@ -4,7 +4,7 @@ use std::cell::LazyCell;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{
+use reknit::internals::model::{
     Ack, Causality, Condition, Dot, Mode, Now, Policy, Refusal, Reply, Request, Version, WallTime,
 };
 

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use reknit::model::{Dot, DotSet, Key, PartitionId, Policy};
+use reknit::internals::model::{Dot, DotSet, Key, PartitionId, Policy};
 
 use super::state::Referee;
 use crate::check::Finding;

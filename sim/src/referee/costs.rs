@@ -5,9 +5,9 @@
 use std::cell::Cell;
 use std::ops::Bound;
 
-use reknit::model::{Key, Request, Version};
-use reknit::node::Input;
-use reknit::storage::{Batch, DiskRoom, Read, StorageError, Table};
+use reknit::internals::model::{Key, Request, Version};
+use reknit::internals::node::Input;
+use reknit::internals::storage::{Batch, DiskRoom, Read, StorageError, Table};
 
 use crate::check::Finding;
 use crate::check::promises::COST;
@@ -117,7 +117,7 @@ impl CostMeter {
 
 #[cfg(test)]
 mod tests {
-    use reknit::storage::memory::Memory;
+    use reknit::internals::storage::memory::Memory;
 
     use super::*;
 

@@ -4,7 +4,7 @@ use std::cmp::{Ordering, Reverse};
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use reknit::model::{Causality, Dot, Edit, EditKind, Origin, SideNote, Stamp, Strategy, Version};
+use reknit::internals::model::{Causality, Dot, Edit, EditKind, Origin, SideNote, Stamp, Strategy, Version};
 
 use super::edit_set::EditSet;
 
@@ -70,7 +70,7 @@ impl<'a> EditGraph<'a> {
         if !edit.parents.is_empty() || edit.vector.is_none() {
             return Vec::new();
         }
-        let missed = reknit::protocol::conflict::history::misses_deletes_from(version);
+        let missed = reknit::internals::protocol::conflict::history::misses_deletes_from(version);
         let is_earlier_delete = |old: &GraphEdit| {
             let Version { stamp, .. } = *old.version;
             let is_known = missed.is_none_or(|missed| stamp < missed);

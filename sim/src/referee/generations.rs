@@ -1,7 +1,7 @@
 //! HIST and NO-ROWS: the past of a history stays what it was, and a delete ends it for good.
 
-use reknit::model::{Dot, DotSet, EditKind, Key, Version};
-use reknit::protocol::conflict::history;
+use reknit::internals::model::{Dot, DotSet, EditKind, Key, Version};
+use reknit::internals::protocol::conflict::history;
 
 use super::forks::EditGraph;
 use super::ledger::KeyLedger;

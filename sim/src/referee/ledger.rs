@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Dot, Stamp, Version};
+use reknit::internals::model::{Dot, Stamp, Version};
 
 #[derive(Debug, Default)]
 pub(super) struct KeyLedger {

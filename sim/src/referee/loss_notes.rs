@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Dot, Key, Stamp, WallTime};
+use reknit::internals::model::{Dot, Key, Stamp, WallTime};
 
 /// Nodes follow clocks that differ a little, and believe short steps. A clock that is further off is wrong.
 pub(crate) const CLOCK_ERROR_MAX: Duration = Duration::from_secs(900);

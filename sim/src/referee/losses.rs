@@ -5,8 +5,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{Causality, Dot, Key, Lifetime, Request, Version, WallTime};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Causality, Dot, Key, Lifetime, Request, Version, WallTime};
+use reknit::internals::protocol::conflict::view;
 
 use super::collections::{element_end, evicted_until, is_eviction, is_renewed_past, names_deadline};
 use super::ledger::KeyLedger;

@@ -5,7 +5,7 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::{Ack, Causality, Key, Policy, Reply, Request, Stamp};
+use reknit::internals::model::{Ack, Causality, Key, Policy, Reply, Request, Stamp};
 
 use super::ledger::{KeyLedger, is_lasting};
 use super::members::KnownMembers;

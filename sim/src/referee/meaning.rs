@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Dot, Policy, Version, WallTime};
+use reknit::internals::model::{Causality, Dot, Policy, Version, WallTime};
 
 use super::forks::EditGraph;
 use super::ledger::{KeyLedger, is_lasting};

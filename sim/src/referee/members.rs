@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use reknit::model::{MemberState, NodeId, PartitionId, QuorumState};
-use reknit::storage::partition::PartitionReader;
-use reknit::storage::{Read, rows};
+use reknit::internals::model::{MemberState, NodeId, PartitionId, QuorumState};
+use reknit::internals::storage::partition::PartitionReader;
+use reknit::internals::storage::{Read, rows};
 
 /// Both sets include the node of the disk.
 #[derive(Clone, Debug, Default)]

@@ -1,6 +1,6 @@
 //! HIST: the author of a branch notes its side when the rival arrives. The model of views counts these notes.
 
-use reknit::model::{Causality, Dot, Key, Version};
+use reknit::internals::model::{Causality, Dot, Key, Version};
 
 use super::forks::EditGraph;
 use super::state::Referee;

@@ -2,9 +2,9 @@
 
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use reknit::model::{Decision, Entry, Key, NodeId, Version};
-use reknit::node::{Input, Output};
-use reknit::protocol::Message;
+use reknit::internals::model::{Decision, Entry, Key, NodeId, Version};
+use reknit::internals::node::{Input, Output};
+use reknit::internals::protocol::Message;
 
 /// Something that a durable turn has done.
 #[derive(Debug)]

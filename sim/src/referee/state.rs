@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
-use reknit::model::{
+use reknit::internals::model::{
     ClusterLevel, Condition, Dot, DotSet, Instant, Key, NodeId, PartitionId, Placement, Policies, Request,
     Stamp, Version, WallTime,
 };

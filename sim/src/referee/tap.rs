@@ -4,14 +4,14 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
-use reknit::model::{
+use reknit::internals::model::{
     ClusterLevel, DotSet, Key, Now, PartitionId, Placement, Reply, Request, Version, WallTime,
 };
-use reknit::node::{Input, Output};
-use reknit::protocol::Message;
-use reknit::protocol::wire::message::StepEnd;
-use reknit::storage::partition::{PartitionReader, place, stored_partitions};
-use reknit::storage::{Batch, Read, Storage, StorageError, Table, rows};
+use reknit::internals::node::{Input, Output};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::message::StepEnd;
+use reknit::internals::storage::partition::{PartitionReader, place, stored_partitions};
+use reknit::internals::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
 use super::collections::DiskView;
 use super::members::KnownMembers;
@@ -363,7 +363,7 @@ impl TurnTap {
 fn removed_rows(disk: &(impl Read + ?Sized)) -> Result<Vec<(Key, Vec<Version>)>, StorageError> {
     let mut removed = Vec::new();
     for partition in stored_partitions(disk)?.into_iter().chain([PartitionId::UNPLACED]) {
-        removed.extend(reknit::collections::removed_rows(&PartitionReader::new(disk, partition))?);
+        removed.extend(reknit::internals::collections::removed_rows(&PartitionReader::new(disk, partition))?);
     }
     Ok(removed)
 }

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::*;
+use reknit::internals::model::*;
 
 use super::members::KnownMembers;
 use super::shares::{JudgedShares, take_table};

@@ -3,7 +3,9 @@
 
 use std::cmp::Reverse;
 
-use reknit::model::{Causality, ClusterLevel, Dot, DotSet, Key, PartitionId, Policy, Stamp, Version};
+use reknit::internals::model::{
+    Causality, ClusterLevel, Dot, DotSet, Key, PartitionId, Policy, Stamp, Version,
+};
 
 use super::ledger::{KeyLedger, LedgerVersion, is_lasting};
 use super::members::KnownMembers;

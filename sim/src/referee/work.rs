@@ -5,7 +5,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::model::turn_budget::{TURN_ROWS_MAX, TurnBudget};
+use reknit::internals::model::turn_budget::{TURN_ROWS_MAX, TurnBudget};
 
 use crate::check::Finding;
 use crate::check::promises::DELAY;

@@ -2,8 +2,8 @@
 //!
 //! An increment or a condition there must rest on the living value. Otherwise, one wrong clock removes it from all nodes.
 
-use reknit::model::{Condition, Key, PartitionId, Request, Version};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Condition, Key, PartitionId, Request, Version};
+use reknit::internals::protocol::conflict::view;
 
 use super::loss_notes::CLOCK_ERROR_MAX;
 use super::state::Referee;

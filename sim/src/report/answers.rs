@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::Key;
+use reknit::internals::model::Key;
 use reknit_actor_sim::parts::page::PageAnswers;
 
 use super::recording::{Recording, micros};

@@ -5,7 +5,7 @@ use std::io::Write;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use reknit::text::printable;
+use reknit::internals::text::printable;
 
 use super::recording::{Recorder, Recording};
 use super::story::story;

@@ -1,7 +1,7 @@
 //! The keys in a message.
 
-use reknit::model::Key;
-use reknit::protocol::wire::message::{
+use reknit::internals::model::Key;
+use reknit::internals::protocol::wire::message::{
     Data, Message, Push, ReadReply, ReadRequest, Repair, StepPart, VoteRequest,
 };
 

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::explain::{FactsOfKey, KnownCast, RowFacts, TrueWrite, write_id};
-use reknit::model::{
+use reknit::internals::explain::{FactsOfKey, KnownCast, RowFacts, TrueWrite, write_id};
+use reknit::internals::model::{
     Decision, Dot, Entry, Key, Origin, PartitionId, Placement, Policy, Stamp, Version, WallTime,
 };
 use xxhash_rust::xxh3::xxh3_64;

@@ -9,7 +9,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Dot, EditKind, Key, Origin, Policies, Stamp, Version, key};
+use reknit::internals::model::{Dot, EditKind, Key, Origin, Policies, Stamp, Version, key};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::key_log::KeyLog;

@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::explain::value_text;
+use reknit::internals::explain::value_text;
 
 use crate::trace::{TraceDetail, TraceEvent};
 

@@ -1,4 +1,4 @@
-use reknit::model::Key;
+use reknit::internals::model::Key;
 
 use super::*;
 

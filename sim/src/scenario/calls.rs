@@ -3,7 +3,7 @@
 use std::fmt;
 use std::time::Duration;
 
-use reknit::model::Version;
+use reknit::internals::model::Version;
 
 use super::Step;
 use super::figures::{duration, show_duration};

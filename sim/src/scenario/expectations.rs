@@ -1,6 +1,6 @@
 //! Parses expectations: the lines of the `check` section, and the steps `expect`.
 
-use reknit::model::MemberState;
+use reknit::internals::model::MemberState;
 
 use super::figures::duration;
 use super::lexer::{LineReader, SyntaxError};

@@ -1,6 +1,6 @@
 //! Turns the faults that both simulators have into steps of the store.
 
-use reknit::protocol::wire::codec;
+use reknit::internals::protocol::wire::codec;
 use reknit_actor_sim::parts::faults::{FaultStep, Moment, SharedStep, Trap};
 use reknit_actor_sim::parts::messages::ANY_KIND;
 use reknit_actor_sim::parts::verbs::MOMENTS;

@@ -3,8 +3,8 @@
 //!
 //! Every formatted value parses back to the same value.
 
-use reknit::model::{Policies, Policy, key};
-use reknit::node::buggify::RareBehavior;
+use reknit::internals::model::{Policies, Policy, key};
+use reknit::internals::node::buggify::RareBehavior;
 
 use crate::suggest::instead;
 

@@ -5,8 +5,8 @@
 use std::ops::RangeInclusive;
 
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_encode};
-use reknit::model::Key;
-use reknit::model::key::decode;
+use reknit::internals::model::Key;
+use reknit::internals::model::key::decode;
 use reknit_actor_sim::Operands;
 
 pub use reknit_actor_sim::parts::words::{SyntaxError, Word, words};
@@ -224,7 +224,7 @@ fn checked(word: &Word, bytes: Vec<u8>) -> Result<Vec<u8>, SyntaxError> {
     Ok(key.as_bytes().to_vec())
 }
 
-fn invalid_key(word: &Word, error: &reknit::model::KeyError) -> SyntaxError {
+fn invalid_key(word: &Word, error: &reknit::internals::model::KeyError) -> SyntaxError {
     word.error(format!("'{}' is not a valid key: {error}", word.text))
 }
 

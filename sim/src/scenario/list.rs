@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use reknit::text::{printable, read_file};
+use reknit::internals::text::{printable, read_file};
 
 use super::parse::{SOURCE_BYTES_MAX, folders, scenarios_in};
 use super::tree::{self, Tree};

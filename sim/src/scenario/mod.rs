@@ -26,9 +26,9 @@ pub mod write;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Lifetime, MemberState, Policies};
-use reknit::node::buggify::RareBehavior;
-use reknit::node::settings::CollisionRule;
+use reknit::internals::model::{Lifetime, MemberState, Policies};
+use reknit::internals::node::buggify::RareBehavior;
+use reknit::internals::node::settings::CollisionRule;
 
 pub use placement::{CopySource, PlacementStep};
 pub use points::Point;
@@ -233,7 +233,7 @@ pub enum Step {
         /// The key, percent-decoded.
         key: Vec<u8>,
         /// Number of nodes that are asked.
-        asked: reknit::model::Ack,
+        asked: reknit::internals::model::Ack,
     },
     /// `expect get N KEY is VALUE` and other expectations, checked at this moment.
     Expect(Expectation),
@@ -479,7 +479,7 @@ impl Setting {
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct WriteOptions {
     /// `ack=2`, `ack=majority`; the default is `local`.
-    pub ack: reknit::model::Ack,
+    pub ack: reknit::internals::model::Ack,
     /// `ttl=10s`
     pub ttl: Option<Duration>,
     /// `offset=4`: position of the written bytes, under policy `history`.

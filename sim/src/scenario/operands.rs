@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Ack, Lifetime};
+use reknit::internals::model::{Ack, Lifetime};
 
 use super::expectations::{read_found, read_get};
 use super::figures::{duration, show_duration};
@@ -65,7 +65,7 @@ pub(super) fn read_put(at: Duration, line: &mut LineReader<'_>) -> Result<Vec<St
 const FILLED_BYTES_MAX: usize = 64 << 20;
 
 fn read_size(text: &str) -> Result<usize, String> {
-    let max = reknit::model::Version::VALUE_BYTES_MAX;
+    let max = reknit::internals::model::Version::VALUE_BYTES_MAX;
     text.parse()
         .ok()
         .filter(|size| *size <= max)

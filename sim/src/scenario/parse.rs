@@ -14,8 +14,8 @@ use std::fmt;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use reknit::node::settings::CollisionRule;
-use reknit::text::printable;
+use reknit::internals::node::settings::CollisionRule;
+use reknit::internals::text::printable;
 use serde_saphyr::{Location, Spanned};
 
 use super::fields::names_of;
@@ -76,10 +76,12 @@ impl std::error::Error for ScenarioError {}
 pub fn load(name: &str) -> Result<Scenario, ScenarioError> {
     let path = find(name)?;
     let file = path.display().to_string();
-    let source = reknit::text::read_file(&path, SOURCE_BYTES_MAX as u64)
+    let source = reknit::internals::text::read_file(&path, SOURCE_BYTES_MAX as u64)
         .map_err(|error| about_file(&file, format!("cannot be read: {error}")))?;
     parse(&file, &source)
 }
+
+const REGRESSIONS: &str = "regressions";
 
 /// Folders in which scenario names are looked up: first in the current directory, then in the source tree.
 pub(crate) fn folders() -> Vec<PathBuf> {
@@ -87,9 +89,21 @@ pub(crate) fn folders() -> Vec<PathBuf> {
     let roots = [Path::new("scenarios").to_owned(), built.join("scenarios")];
     roots
         .into_iter()
-        .flat_map(|root| [root.join("collections"), root.join("placement"), root.join("regressions"), root])
+        .flat_map(|root| [root.join("collections"), root.join("placement"), root.join(REGRESSIONS), root])
         .rev()
+        .flat_map(|folder| with_subjects(&folder))
         .collect()
+}
+
+/// A folder and, if it is that of the regressions, its folders by subject.
+pub fn with_subjects(folder: &Path) -> Vec<PathBuf> {
+    let mut folders = vec![folder.to_owned()];
+    if folder.ends_with(REGRESSIONS) {
+        let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
+        folders.extend(entries.map(|entry| entry.path()).filter(|path| path.is_dir()));
+    }
+    folders.sort();
+    folders
 }
 
 fn find(name: &str) -> Result<PathBuf, ScenarioError> {
@@ -130,6 +144,10 @@ pub fn scenarios_in(folder: &Path) -> Vec<String> {
         scenarios.filter_map(|path| Some(path.file_stem()?.to_str()?.to_owned())).collect();
     names.sort();
     names
+}
+
+fn switch(text: &str) -> Result<bool, String> {
+    text.parse().map_err(|_| format!("found '{text}', expected true or false"))
 }
 
 fn about_file(file: &str, message: String) -> ScenarioError {
@@ -175,8 +193,10 @@ type MapEntry = (Spanned<String>, Spanned<Tree>);
 
 impl SourceText<'_> {
     fn error(&self, location: Location, at: usize, message: impl Into<String>) -> ScenarioError {
-        let note =
-            reknit::text::note_invisible(&Vec::from_iter(self.source.lines()), location.line() as usize);
+        let note = reknit::internals::text::note_invisible(
+            &Vec::from_iter(self.source.lines()),
+            location.line() as usize,
+        );
         let message = message.into() + &note;
         let excerpt =
             self.source.lines().nth((location.line() as usize).saturating_sub(1)).unwrap_or_default();
@@ -399,9 +419,6 @@ impl SourceText<'_> {
                     continue;
                 }
                 "old_deletes" => {
-                    let switch = |text: &str| {
-                        text.parse().map_err(|_| format!("found '{text}', expected true or false"))
-                    };
                     config.has_old_deletes = self.figure(value, switch)?;
                     continue;
                 }
@@ -427,7 +444,7 @@ impl SourceText<'_> {
                     config.named.insert(name.to_owned(), text);
                     continue;
                 }
-                name if reknit::config::KEYS.iter().any(|key| key.name == name) => {
+                name if reknit::internals::config::KEYS.iter().any(|key| key.name == name) => {
                     let reason = match name {
                         "advertise_address" => "belongs to one node; use the step 'configure'",
                         "metered" => "belongs to one node; use the field 'metered' of 'sites'",

@@ -68,7 +68,7 @@ fn a_range_becomes_one_step_per_key_with_unique_values() {
         key: format!("k/{number}").into_bytes(),
         value: format!("k/{number}@8s@a"),
         options: super::super::WriteOptions {
-            ack: reknit::model::Ack::Nodes(2),
+            ack: reknit::internals::model::Ack::Nodes(2),
             ttl: None,
             offset: None,
             saw: false,
@@ -524,17 +524,18 @@ fn an_unknown_scenario_name_is_reported_with_a_suggestion() {
 #[test]
 fn every_shipped_scenario_parses_and_has_a_description() {
     let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("../scenarios");
-    let mut scenarios = 0;
-    for folder in
-        [folder.clone(), folder.join("regressions"), folder.join("placement"), folder.join("collections")]
+    let mut names = BTreeSet::new();
+    for folder in ["", "regressions", "placement", "collections"]
+        .iter()
+        .flat_map(|name| with_subjects(&folder.join(name)))
     {
         for name in scenarios_in(&folder) {
             let scenario = load(&folder.join(format!("{name}.yaml")).display().to_string());
             let scenario = scenario.unwrap_or_else(|error| panic!("{error}"));
             assert_eq!(scenario.name, name);
             assert!(!scenario.about.is_empty(), "{name} has no description");
-            scenarios += 1;
+            assert!(names.insert(name.clone()), "two scenarios are named {name}");
         }
     }
-    assert!(scenarios >= 6, "found only {scenarios} scenarios");
+    assert!(names.len() >= 500, "found only {} scenarios", names.len());
 }

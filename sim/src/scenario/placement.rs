@@ -2,8 +2,8 @@
 
 use std::fmt;
 
-use reknit::model::placement::check_labels;
-use reknit::model::{Labels, Placement, placement_text};
+use reknit::internals::model::placement::check_labels;
+use reknit::internals::model::{Labels, Placement, placement_text};
 
 use super::lexer::{LineReader, SyntaxError};
 use super::{Scenario, Step};
@@ -107,7 +107,7 @@ pub enum CopySource {
 }
 
 pub(super) fn read_recorded(line: &mut LineReader<'_>) -> Result<Vec<Step>, SyntaxError> {
-    let formats = 2..=reknit::model::ClusterLevel::LATEST.number() + 1;
+    let formats = 2..=reknit::internals::model::ClusterLevel::LATEST.number() + 1;
     let format = line.figure("a format", |text| {
         let format = text.parse().ok().filter(|format| formats.contains(format));
         format.ok_or_else(|| format!("'{text}' is not a format from 2 to {}", formats.end()))

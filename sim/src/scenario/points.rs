@@ -5,8 +5,8 @@
 
 use std::fmt;
 
-use reknit::node::Output;
-use reknit::protocol::Message;
+use reknit::internals::node::Output;
+use reknit::internals::protocol::Message;
 
 /// Names of all points, and what a node does there.
 ///

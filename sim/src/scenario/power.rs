@@ -2,7 +2,7 @@
 
 use std::collections::BTreeMap;
 
-use reknit::model::Placement;
+use reknit::internals::model::Placement;
 
 use super::{PlacementStep, ProcessStep, Scenario, Step};
 

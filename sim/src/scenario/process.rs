@@ -2,8 +2,8 @@
 
 use std::collections::BTreeMap;
 
-use reknit::config::{Config, ConfigError};
-use reknit::model::Policies;
+use reknit::internals::config::{Config, ConfigError};
+use reknit::internals::model::Policies;
 
 use super::figures::{self, duration};
 use super::lexer::{LineReader, SyntaxError, show_word};

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::ClusterLevel;
+use reknit::internals::model::ClusterLevel;
 use reknit_actor_sim::parts::verbs::{FAULT_VERBS, FaultVerb};
 
 use super::calls::{CallKind, read_apply, read_call, read_increment, read_list, read_redis, read_watch};

@@ -1,4 +1,4 @@
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use super::super::lexer::words;
 use super::super::{Found, WriteOptions};

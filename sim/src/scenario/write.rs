@@ -4,7 +4,7 @@
 
 use std::fmt;
 
-use reknit::model::{Ack, Lifetime, MemberState, Version};
+use reknit::internals::model::{Ack, Lifetime, MemberState, Version};
 use reknit_actor_sim::parts::tree::quoted;
 
 use super::calls::StoreCall;
@@ -15,8 +15,8 @@ pub use super::lexer::show_key;
 use super::lexer::show_word;
 use super::operands::FILLING;
 use super::{
-    Boundary, CheckedNodes, ClockModel, Expectation, Found, LastPhase, NodeConfig, OnCrash, Scenario,
-    Setting, Step, Timed, Workload, WriteOptions,
+    Boundary, CheckedNodes, ClockModel, CopySource, Expectation, Found, LastPhase, NodeConfig, OnCrash,
+    Scenario, Setting, Step, Timed, Workload, WriteOptions,
 };
 
 /// Formats a scenario as YAML.
@@ -216,6 +216,16 @@ impl fmt::Display for WriteOptions {
     }
 }
 
+fn copy_line(from: &CopySource, to: &[String], are_acquainted: bool) -> String {
+    let to = to.join(" ");
+    match from {
+        CopySource::Recorded(format) => format!("open-recorded {format} {to}"),
+        CopySource::Node(from) => {
+            format!("copy {from} {to}{}", if are_acquainted { " acquainted" } else { "" })
+        }
+    }
+}
+
 impl fmt::Display for Step {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         match self {
@@ -259,12 +269,7 @@ impl fmt::Display for Step {
             Step::ImportSparse { node, prefix, count } => {
                 write!(f, "import-sparse {node} {} {count}", show_key(prefix))
             }
-            Step::Copy { from: super::CopySource::Recorded(format), to, .. } => {
-                write!(f, "open-recorded {format} {}", to.join(" "))
-            }
-            Step::Copy { from: super::CopySource::Node(from), to, are_acquainted } => {
-                write!(f, "copy {from} {}{}", to.join(" "), if *are_acquainted { " acquainted" } else { "" })
-            }
+            Step::Copy { from, to, are_acquainted } => f.write_str(&copy_line(from, to, *are_acquainted)),
             Step::Backup(node) => write!(f, "backup {node}"),
             Step::Restore(node) => write!(f, "restore {node}"),
             Step::Clone { from, to } => write!(f, "clone {from} {to}"),

@@ -25,8 +25,9 @@ fn delay() -> impl Strategy<Value = Draw<Duration>> {
 }
 
 fn key() -> impl Strategy<Value = Vec<u8>> {
-    let odd = vec(any::<u8>(), 1..9)
-        .prop_filter_map("a key", |bytes| Some(reknit::model::Key::new(bytes).ok()?.as_bytes().to_vec()));
+    let odd = vec(any::<u8>(), 1..9).prop_filter_map("a key", |bytes| {
+        Some(reknit::internals::model::Key::new(bytes).ok()?.as_bytes().to_vec())
+    });
     prop_oneof![Just(b"k/1..100".to_vec()), Just(b"1...2".to_vec()), Just(b"expect".to_vec()), odd]
 }
 

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use reknit::model::Key;
+use reknit::internals::model::Key;
 
 use crate::check::promises::{CRASH, EXPECT, LOG};
 use crate::check::{Site, Violation};

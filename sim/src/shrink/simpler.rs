@@ -4,7 +4,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use crate::scenario::calls::CallKind;
 use crate::scenario::operands::filled;

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::protocol::link::dialling::{
+use reknit::internals::protocol::link::dialling::{
     BACKOFF_MAX, CONNECT_MAX, authentication_max, next_backoff, older_stays,
 };
 

@@ -21,7 +21,7 @@ fn failures(yaml: &str) -> Vec<String> {
 /// The story cannot expect this by itself, because only the fast world corrupts records.
 #[test]
 fn a_corrupt_record_is_an_error_while_only_a_stale_peer_answers() {
-    let story = include_str!("../../../scenarios/regressions/corrupt_record_and_a_stale_peer.yaml");
+    let story = include_str!("../../../scenarios/regressions/damage/corrupt_record_and_a_stale_peer.yaml");
     let expecting = |answer| failures(&story.replace("25s read a k", &format!("25s read a k is {answer}")));
 
     assert_eq!(expecting("failed"), [""; 0]);

@@ -11,13 +11,13 @@ use std::time::Duration;
 
 use super::harness::RepairedDisk;
 use bytes::Bytes;
-use reknit::model::{Key, NodeId, Request, RequestId};
-use reknit::node::{Input, Output, StateMachine};
-use reknit::protocol::link::{LinkFrame, Switch};
-use reknit::protocol::wire::codec;
-use reknit::storage::memory::{Memory, Tables};
-use reknit::storage::mending;
-use reknit::storage::{Storage, Table};
+use reknit::internals::model::{Key, NodeId, Request, RequestId};
+use reknit::internals::node::{Input, Output, StateMachine};
+use reknit::internals::protocol::link::{LinkFrame, Switch};
+use reknit::internals::protocol::wire::codec;
+use reknit::internals::storage::memory::{Memory, Tables};
+use reknit::internals::storage::mending;
+use reknit::internals::storage::{Storage, Table};
 use reknit_actor::parts::{TURN_FRAMES_MAX, TURN_REQUESTS_MAX};
 
 use super::node::AnyNode;
@@ -335,7 +335,13 @@ impl FastWorld {
         }
     }
 
-    fn send(&mut self, harness: &mut Harness, from: usize, to: &reknit::model::Address, frame: Bytes) {
+    fn send(
+        &mut self,
+        harness: &mut Harness,
+        from: usize,
+        to: &reknit::internals::model::Address,
+        frame: Bytes,
+    ) {
         let Some(transmission) = harness.send_frame(self.at, from, to, frame) else { return };
         for FrameCopy { at, frame, is_damaged } in transmission.arrivals.into_iter().flatten() {
             self.events.send(at, (transmission.to, ReceivedFrame { from, is_damaged, bytes: frame }));

@@ -1,5 +1,5 @@
 use super::*;
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 
 use crate::scenario::{CheckedNodes, Expectation, Found, Scenario, Step, Timed, WriteOptions};
 use crate::trace::Trace;

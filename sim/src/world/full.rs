@@ -8,8 +8,8 @@ mod shared;
 
 use std::time::Duration;
 
-use reknit::model::{NodeId, Request};
-use reknit::storage::engine::Engine;
+use reknit::internals::model::{NodeId, Request};
+use reknit::internals::storage::engine::Engine;
 use reknit_actor_sim::parts::hosts::{self, Hosts};
 
 use self::shared::{MailboxClient, SharedWorld};

@@ -40,7 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use reknit::model::{Address, Instant, Now, Policies};
+use reknit::internals::model::{Address, Instant, Now, Policies};
 
 use super::cables::{Cables, cables};
 use super::order::Order;
@@ -242,7 +242,7 @@ impl Harness {
     /// Number of the node that listens at `address`.
     pub fn node_at(&self, address: &Address) -> Option<usize> {
         let listens = |node: &usize, at: &Address| self.nodes[*node].config.advertise_address == *at;
-        if let Some((id, address)) = reknit::protocol::link::named_address(address) {
+        if let Some((id, address)) = reknit::internals::protocol::link::named_address(address) {
             return self.node_called(id.as_str()).filter(|node| listens(node, &address));
         }
         (0..self.nodes.len())

@@ -3,12 +3,12 @@
 
 use std::collections::BTreeSet;
 
-use reknit::model::{Dot, DotSet, Origin, Reply, Request, Stamp, VersionId};
-use reknit::node::{Event, Level, Output};
-use reknit::protocol::Message;
-use reknit::protocol::gc::dot_digest::DotDigest;
-use reknit::protocol::wire::codec;
-use reknit::protocol::wire::message::{Pull, Refuse, Repair, Selection};
+use reknit::internals::model::{Dot, DotSet, Origin, Reply, Request, Stamp, VersionId};
+use reknit::internals::node::{Event, Level, Output};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::gc::dot_digest::DotDigest;
+use reknit::internals::protocol::wire::codec;
+use reknit::internals::protocol::wire::message::{Pull, Refuse, Repair, Selection};
 
 use super::*;
 use crate::check::Dump;

@@ -5,14 +5,14 @@ use std::marker::PhantomData;
 use std::sync::Arc;
 use std::time::Duration;
 
-use reknit::assembly::AssembledNode;
-use reknit::model::turn_budget::TurnBudget;
-use reknit::model::{Instant, NodeId, Now};
-use reknit::node::{Flushed, Input, Pulse, StateMachine};
-use reknit::partitioned::PlacementSettings;
-use reknit::protocol::link::{LinkView, Switch};
-use reknit::storage::memory::Memory;
-use reknit::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::assembly::AssembledNode;
+use reknit::internals::model::turn_budget::TurnBudget;
+use reknit::internals::model::{Instant, NodeId, Now};
+use reknit::internals::node::{Flushed, Input, Pulse, StateMachine};
+use reknit::internals::partitioned::PlacementSettings;
+use reknit::internals::protocol::link::{LinkView, Switch};
+use reknit::internals::storage::memory::Memory;
+use reknit::internals::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
 
 use super::harness::NodeStart;
 use crate::disks::SimEngine;
@@ -220,7 +220,7 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
             .into_iter()
             .for_each(|(tap, finding)| tap.report(finding));
         // Earlier inputs of this turn may have moved the clock beyond the stored one.
-        let wall = now.wall.max(reknit::model::WallTime(self.0.clock().millis));
+        let wall = now.wall.max(reknit::internals::model::WallTime(self.0.clock().millis));
         self.tap()
             .map_or(Ok(()), |tap| tap.handled(Now { wall, ..now }, self.store(), self.meter().rows_read()))
     }

@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use reknit::model::Request;
-use reknit::node::Output;
-use reknit::storage::{Read, Storage, backup};
+use reknit::internals::model::Request;
+use reknit::internals::node::Output;
+use reknit::internals::storage::{Read, Storage, backup};
 
 use crate::scenario::Boundary;
 

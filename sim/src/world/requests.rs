@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Ack, Condition, Key, Lifetime, MemberState, MemberView, Refusal, Reply, Request, Token};
+use reknit::internals::model::{
+    Ack, Condition, Key, Lifetime, MemberState, MemberView, Refusal, Reply, Request, Token,
+};
 
 use crate::check::promises::{ALIVE, EXPECT, SERVED};
 use crate::scenario::write::show_member_state;
@@ -97,7 +99,7 @@ pub(crate) fn show_written(trace: &mut Trace, at: Duration, node: usize, id: u64
         }
         Request::Add { delta, .. } => format!("an increment of {delta}"),
         Request::Patch { offset, value, .. } => {
-            format!("a patch at byte {offset} with {}", reknit::explain::value_text(value))
+            format!("a patch at byte {offset} with {}", reknit::internals::explain::value_text(value))
         }
         Request::Expire { .. } => "a change of the deadline".to_owned(),
         _ => return,

@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 use std::ops::Bound;
 use std::time::Duration;
 
-use reknit::model::PartitionId;
-use reknit::storage::partition::{self, PartitionReader};
-use reknit::storage::{RawRow, Read, StorageError, Table};
+use reknit::internals::model::PartitionId;
+use reknit::internals::storage::partition::{self, PartitionReader};
+use reknit::internals::storage::{RawRow, Read, StorageError, Table};
 use xxhash_rust::xxh3::Xxh3Default;
 
 use crate::check::Violation;

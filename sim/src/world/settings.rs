@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::config::Config;
-use reknit::model::{Address, Bounds, NodeId};
-use reknit::node::Settings;
-use reknit::node::settings::Timing;
-use reknit::protocol::link::Linking;
+use reknit::internals::config::Config;
+use reknit::internals::model::{Address, Bounds, NodeId};
+use reknit::internals::node::Settings;
+use reknit::internals::node::settings::Timing;
+use reknit::internals::protocol::link::Linking;
 
 use crate::check::bounded::JUDGED_FROM;
 use crate::scenario::process::{PORT, node_config};

@@ -127,7 +127,7 @@ impl NodePair {
         let ticking = Arc::clone(clock);
         tokio::spawn(async move {
             let clock = ticking.as_ref();
-            driver::run_observed(&mut asked, clock, &mut link, &mut envelopes, &mut observer).await.unwrap();
+            driver::run(&mut asked, clock, &mut link, &mut envelopes, &mut observer).await.unwrap();
         });
         let mut link = Link { id: other.id().clone(), sender: to_asked, receiver: from_asked };
         let ticking = Arc::clone(clock);
@@ -144,7 +144,7 @@ impl NodePair {
         let serving = store.clone();
         let task = tokio::spawn(async move { serving.serve_calls(|(), _| async { Ok(()) }).await });
         tokio::spawn(async move {
-            driver::run(&mut other, ticking.as_ref(), &mut link, &mut envelopes).await.unwrap();
+            driver::run(&mut other, ticking.as_ref(), &mut link, &mut envelopes, &mut ()).await.unwrap();
         });
         (store, task.abort_handle())
     }

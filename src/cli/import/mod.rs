@@ -16,7 +16,7 @@ mod table;
 use std::io::{self, Read};
 
 pub use reader::{ImportRecords, records};
-pub use record::{FilePlace, ImportAction, ImportError, ImportExpiry, ImportRecord};
+pub use record::{ImportAction, ImportError, ImportRecord};
 
 use super::arguments::{ImportArguments, ImportFormat};
 use super::failure::CliFailure;

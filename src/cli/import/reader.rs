@@ -14,7 +14,6 @@ use crate::text::{self, TextReader};
 
 /// The format and the header of a file must show within this many bytes.
 const HEAD_BYTES: u64 = 256 << 10;
-/// The error of a file without content.
 
 type WholeText<R> = Chain<Cursor<Vec<u8>>, TextReader<R>>;
 

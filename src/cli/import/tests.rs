@@ -1,5 +1,6 @@
 use std::io::repeat;
 
+use super::record::ImportExpiry;
 use super::*;
 use crate::cli::arguments::ImportFormat;
 

@@ -15,7 +15,7 @@ use super::peer_context::PeerContext;
 use super::{SystemClock, pulse};
 use crate::driver::ballast::{self, Ballast};
 use crate::driver::storage_metrics::StorageMetrics;
-use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
+use crate::driver::{Clock, DurableNotifier, LoopEnd, RequestEnvelope, TurnObserver, run};
 use crate::model::{Address, NodeId, Now, Reply};
 use crate::node::{Output, Pulse, StateMachine};
 use crate::protocol::link::Notary;
@@ -164,7 +164,7 @@ async fn run_reopening<N: StateMachine>(
             running.start_disk_full(now, now.mono + full_disk.pause);
         }
         observer.start_pulse(&running);
-        let result = run_observed(&mut running, &clock, &mut network, &mut mailbox, &mut observer).await;
+        let result = run(&mut running, &clock, &mut network, &mut mailbox, &mut observer).await;
         let error = match result {
             Ok(ended) => return Ok(ended),
             Err(error) => error,

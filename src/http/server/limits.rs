@@ -68,14 +68,7 @@ struct Limiter {
 }
 
 impl RequestLimiter {
-    /// All permits are free at first.
-    pub fn new(limits: RequestLimits) -> RequestLimiter {
-        let budget = ByteBudget::default();
-        budget.set_bytes_max(usize::MAX);
-        RequestLimiter::within(limits, &budget)
-    }
-
-    /// Like [`RequestLimiter::new`]. Bodies also take their bytes from `budget`.
+    /// All permits are free at first. Bodies also take their bytes from `budget`.
     pub(crate) fn within(limits: RequestLimits, budget: &ByteBudget) -> RequestLimiter {
         RequestLimiter(Arc::new(Limiter {
             slots: Arc::new(RequestSlots::new(limits.requests_max)),

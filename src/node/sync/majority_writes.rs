@@ -7,7 +7,7 @@ use std::collections::BTreeMap;
 
 use crate::model::{Condition, Instant, Key, RequestId};
 use crate::node::Node;
-use crate::node::clients::{AckWait, WriteBasis};
+use crate::node::ack_wait::{AckWait, WriteBasis};
 use crate::protocol::membership::Copies;
 use crate::protocol::replica::Change;
 use crate::storage::{Storage, StorageError};

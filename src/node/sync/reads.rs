@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::model::{Ack, Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
 use crate::node::Node;
-use crate::node::clients::WriteBasis;
+use crate::node::ack_wait::WriteBasis;
 use crate::node::collections::CollectionSight;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::membership::Copies;

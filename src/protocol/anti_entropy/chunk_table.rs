@@ -115,7 +115,7 @@ impl ChunkTable {
     pub fn save(&mut self, batch: &mut Batch) -> bool {
         for (start, digest) in &self.unsaved {
             match digest {
-                Some(digest) => rows::put_chunk_with(
+                Some(digest) => rows::put_chunk(
                     batch,
                     start,
                     digest,

@@ -261,11 +261,6 @@ impl Reconciler {
         self.tasks.is_empty()
     }
 
-    /// The number of pending tasks.
-    pub fn task_count(&self) -> usize {
-        self.tasks.len()
-    }
-
     /// Creates the next message, within `budget`.
     ///
     /// # Errors

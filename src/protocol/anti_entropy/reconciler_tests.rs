@@ -185,7 +185,7 @@ fn a_peer_that_repeats_a_range_causes_bounded_work_only() {
         let part = Statement::Pieces { from: Vec::new(), pieces: vec![(None, 7)] };
         assert!(end.reconciler.receive(vec![part]));
         let answer = end.answer();
-        assert!(answer.parts.len() < SYNC_MESSAGE_BYTES_MAX && end.reconciler.task_count() == 0);
+        assert!(answer.parts.len() < SYNC_MESSAGE_BYTES_MAX && end.reconciler.is_done());
     }
 }
 

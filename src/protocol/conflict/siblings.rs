@@ -150,7 +150,8 @@ pub fn origins(versions: &[Version]) -> BTreeSet<Origin> {
 
 /// The dots that a write replaces at hybrid time `millis`. Every write also replaces tombstones and expired
 /// values, because a reader could not see them.
-pub fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u64) -> DotSet {
+#[cfg(test)]
+fn replaced_by(saw: &Saw, versions: &[Version], known: Known<'_>, millis: u64) -> DotSet {
     replaced_with(saw, versions, known, |old| !old.is_live_at(millis))
 }
 

@@ -34,8 +34,6 @@ pub const POLLS_MAX: usize = 256;
 pub const POLL_BYTES_MAX: usize = 16 << 20;
 /// Maximum number of ballots. Without room for its ballot, a member votes for the leader.
 pub const ARRIVALS_MAX: usize = 4096;
-#[doc(hidden)]
-pub const ARRIVALS_OF_KEY_MAX: usize = 16;
 /// The vote of a member that abstains. No value has this dot.
 const ABSTENTION: Dot = Dot::NEVER;
 /// Pause before the polls that a turn has left over.
@@ -437,12 +435,7 @@ impl Votes {
         self.next
     }
 
-    /// The results of polls that were decided since the last call.
-    pub fn take_results(&mut self) -> Vec<VoteResult> {
-        self.take_counted().into_iter().filter_map(|(result, _)| result).collect()
-    }
-
-    /// These polls with their votes.
+    /// The polls that were decided since the last call, with their votes.
     pub(crate) fn take_counted(&mut self) -> Vec<(Option<VoteResult>, VoteCount)> {
         std::mem::take(&mut self.results)
     }

@@ -86,7 +86,12 @@ fn poll(ballots: &[Option<u8>]) -> Option<(u8, u16)> {
         }
     }
     votes.on_tick(now + VOTE_MAX, &store, &seen, &members, &mut out).unwrap();
-    votes.take_results().pop().map(|result| (result.confirmed.value[0], result.votes))
+    votes
+        .take_counted()
+        .into_iter()
+        .rev()
+        .find_map(|(result, _)| result)
+        .map(|result| (result.confirmed.value[0], result.votes))
 }
 
 /// The value with most votes, the lowest of several, and its votes.

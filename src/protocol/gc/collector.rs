@@ -79,8 +79,6 @@ pub struct Collector {
     collected_at: Instant,
     /// Time at which a stream from or to this node last made progress.
     streamed_at: Option<Instant>,
-    /// Members whose state was unknown at the last check. They block garbage collection.
-    waits_for: Vec<NodeId>,
     /// The questions to peers that are not known to have all versions, and those for the clocks of the peers.
     state_polling: Polling,
     clock_polling: Polling,
@@ -186,7 +184,6 @@ impl Collector {
             held_since: None,
             collected_at: now.mono,
             streamed_at: None,
-            waits_for: Vec::new(),
             state_polling: Polling::default(),
             clock_polling: Polling::default(),
             empty_at: None,
@@ -220,11 +217,6 @@ impl Collector {
         Some(self.next_look)
     }
 
-    /// Members that block garbage collection because their state is unknown.
-    pub fn waits_for(&self) -> &[NodeId] {
-        &self.waits_for
-    }
-
     /// The dots of which all members knew before any write that this node still lacks.
     pub(crate) fn stable_twice(&self) -> &DotSet {
         &self.twice.cut
@@ -252,7 +244,6 @@ impl Collector {
         if is_empty {
             self.cuts.clear();
             self.twice = Twice::default();
-            self.waits_for.clear();
         }
         Ok(!is_empty)
     }
@@ -396,14 +387,13 @@ impl Collector {
                 handshakes.refresh(cx, peer);
             }
         }
-        self.waits_for = unknown;
         // A peer has already waited for the grace period before it collected these dots. Removing these versions here
         // soon also makes the data of both nodes equal again.
         let elsewhere = handshakes.collected_elsewhere();
         let mut ripe = DotSet::default();
         // Earlier stable cuts remain valid while the state of a member is unknown, but no new cut can be
         // computed.
-        if self.waits_for.is_empty() {
+        if unknown.is_empty() {
             self.ripen(cx.now.mono, &cut, &mut ripe);
             let time = handshakes.confirmed_time(cx, &cx.membership.counted());
             self.twice.note(&cut, time, || handshakes.moments(cx));

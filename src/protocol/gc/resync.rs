@@ -44,7 +44,6 @@ use std::time::Duration;
 
 use rand::Rng;
 
-pub use self::answers::judge;
 use self::parts::PartQueue;
 use self::removal::Removal;
 use crate::model::{Dot, DotSet, Instant, Key, NodeId, Origin, Policy, Stamp};

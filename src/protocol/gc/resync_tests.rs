@@ -1,3 +1,4 @@
+use super::answers::judge;
 use super::*;
 use crate::model::{Causality, DotSet, EditKind, Key};
 use crate::model::{Row, Version, WallTime};

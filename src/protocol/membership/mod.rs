@@ -41,14 +41,11 @@ use crate::protocol::wire::message::Message;
 use crate::storage::Batch;
 use crate::storage::rows::{self, MemberRow};
 
-pub use gossip::{EXCHANGE_PEERS_MAX, GOSSIP_FANOUT, GOSSIP_RUMOURS_MAX, RUMOURS_MAX};
-pub use join::{CLAIMS_MAX, CONTACTED_MAX, REASON_CHARS_MAX, REFUSALS_MAX};
-pub use merge::{BOOT_COUNT_MAX, MEMBERS_MAX};
-pub use probe::{HEALTH_MAX, PROBE_STEPS, PROBES_MAX, RELAYED_MAX, RELAYS};
+pub use gossip::{GOSSIP_RUMOURS_MAX, RUMOURS_MAX};
+pub use merge::MEMBERS_MAX;
+pub use probe::PROBE_STEPS;
 pub use quorum::{Copies, Quorum};
-pub use removal::REMOVED_MAX;
 pub use renamed::OLD_NAMES_MAX;
-pub use suspicion::{CONFIRMATIONS, SUSPECTS_PINGED_MAX};
 
 /// The member table of one node, with its timers.
 #[derive(Debug)]

@@ -8,7 +8,8 @@ use proptest::prelude::*;
 use rand::SeedableRng;
 use rand_chacha::ChaCha8Rng;
 
-use super::merge::rank;
+use super::merge::{BOOT_COUNT_MAX, rank};
+use super::removal::REMOVED_MAX;
 use super::*;
 use crate::model::Mode;
 use crate::protocol::outbox::Action;

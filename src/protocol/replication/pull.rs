@@ -544,11 +544,6 @@ impl Pulls {
         Progress { moved: self.moved, closed: self.closed, recent: self.recent }
     }
 
-    /// Whether this is the last known digest of any peer.
-    pub fn has_peer_with(&self, digest: u64) -> bool {
-        self.by_peer.values().any(|pull| pull.digest == Some(digest))
-    }
-
     /// Time since `peer` and this node last had the same versions. `is_apart` says that one of them is known to lack
     /// a version, although their last digests were equal.
     pub fn divergent_for(&self, now: Now, peer: &NodeId, is_apart: bool) -> Duration {

@@ -3,7 +3,6 @@
 //! A script sees only what `sandbox.lua` gives it, and can change none of it. So scripts cannot reach each other.
 
 mod budget;
-mod commands;
 mod convert;
 mod json;
 mod json_decoder;
@@ -179,8 +178,8 @@ impl Interpreter {
                     let protocol = if is_resp3 { Protocol::Resp3 } else { Protocol::Resp2 };
                     let outer = std::mem::replace(&mut call.protocol, protocol);
                     let reply = convert::request(&words, count)?.and_then(|request| match only_checks {
-                        true => commands::is_allowed(call, &request),
-                        false => commands::run(call, &request, script.is_read_only),
+                        true => (call.script_commands.is_allowed)(call, &request),
+                        false => (call.script_commands.run)(call, &request, script.is_read_only),
                     });
                     // A script never waits.
                     (call.protocol, call.effects.blocked) = (outer, None);

@@ -15,13 +15,8 @@ const FORMAT_PLAIN_CHUNK: u8 = 2;
 /// Maximum size of an encoded digest.
 const DIGEST_BYTES: usize = HEAD_BYTES + 72;
 
-/// Adds the digest of the chunk that begins at `start`.
-pub fn put_chunk(batch: &mut Batch, start: &[u8], sums: &RangeDigest) {
-    put_chunk_with(batch, start, sums, None);
-}
-
-/// From format 7 on, an outlook may follow the digest.
-pub(crate) fn put_chunk_with(batch: &mut Batch, start: &[u8], sums: &RangeDigest, outlook: Option<&Outlook>) {
+/// Adds the digest of the chunk that begins at `start`. From format 7 on, an outlook may follow the digest.
+pub(crate) fn put_chunk(batch: &mut Batch, start: &[u8], sums: &RangeDigest, outlook: Option<&Outlook>) {
     batch.put(Table::Chunks, start, encode_sums(start, sums, outlook));
 }
 

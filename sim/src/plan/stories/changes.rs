@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{Ack, Strategy};
-use reknit::node::buggify::RareBehavior;
+use reknit::internals::model::{Ack, Strategy};
+use reknit::internals::node::buggify::RareBehavior;
 
 use super::data::{self, REPLACEMENTS, STRING, Subject};
 use super::editor::{Cast, Editor, length_of};

@@ -1,7 +1,7 @@
 //! The types of data, and the moves with which clients use each. [`editor`](super::editor) explains their variables.
 
-use reknit::model::collection::CollectionKind;
-use reknit::model::{Key, Policy};
+use reknit::internals::model::collection::CollectionKind;
+use reknit::internals::model::{Key, Policy};
 
 use crate::check::cells;
 use crate::referee::collections::{keys_of, kind_of};

@@ -5,7 +5,7 @@
 
 use std::time::Duration;
 
-use reknit::model::Ack;
+use reknit::internals::model::Ack;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use super::changes::CHANGES;

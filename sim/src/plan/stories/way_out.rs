@@ -4,7 +4,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::Labels;
+use reknit::internals::model::Labels;
 
 use crate::referee::loss_notes::CLOCK_ERROR_MAX;
 use crate::scenario::calls::CallKind;

@@ -1,6 +1,6 @@
 //! Episodes in which the word of a majority must hold. Some stories have one, with keys and settings of its own.
 
-use reknit::model::Strategy;
+use reknit::internals::model::Strategy;
 
 use super::{Draws, Move, TinyStory};
 

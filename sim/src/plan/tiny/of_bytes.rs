@@ -5,8 +5,8 @@
 //!
 //! Links and disks have constant delays, so only the input decides the fate of a message.
 
-use reknit::model::Strategy;
-use reknit::protocol::wire::codec;
+use reknit::internals::model::Strategy;
+use reknit::internals::protocol::wire::codec;
 use reknit_actor_sim::parts::messages::ANY_KIND;
 
 use super::returns::RETURNS;

@@ -2,10 +2,10 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::collection::CollectionKind::Set;
-use reknit::model::{Dot, Key, PartitionId, WallTime};
-use reknit::storage::partition::{PartitionReader, stored_partitions};
-use reknit::storage::{Read, StorageError, rows};
+use reknit::internals::model::collection::CollectionKind::Set;
+use reknit::internals::model::{Dot, Key, PartitionId, WallTime};
+use reknit::internals::storage::partition::{PartitionReader, stored_partitions};
+use reknit::internals::storage::{Read, StorageError, rows};
 
 use super::content::{KeyContent, ModelElement};
 use super::pops::PopLedger;

@@ -5,8 +5,8 @@ use std::fmt;
 use std::ops::Range;
 
 use bytes::{Buf, Bytes};
-use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
-use reknit::model::{Dot, Key, Version};
+use reknit::internals::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
+use reknit::internals::model::{Dot, Key, Version};
 
 use super::rows::value_of;
 use super::shared_list::SharedList;

@@ -5,8 +5,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use bytes::Bytes;
-use reknit::model::{Key, Policy, Version, WallTime};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Key, Policy, Version, WallTime};
+use reknit::internals::protocol::conflict::view;
 
 use super::content::{KeyContent, StoredElement};
 use super::rows::{LIFE, bounds, lives};

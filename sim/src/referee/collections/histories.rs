@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Key, NodeId};
+use reknit::internals::model::{Key, NodeId};
 use reknit_actor_sim::{Call, Effect, Model, linearizable};
 
 use super::redis::{ModelRedis, keys_of, without_place};

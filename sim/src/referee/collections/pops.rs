@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::{Dot, Key};
+use reknit::internals::model::{Dot, Key};
 
 use crate::check::Finding;
 

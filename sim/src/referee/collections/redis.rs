@@ -4,8 +4,8 @@ use std::collections::BTreeMap;
 use std::ops::Range;
 
 use bytes::Bytes;
-use reknit::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
-use reknit::redis::RedisReply::{self, Array, Bulk, Integer, Map, Null, Status};
+use reknit::internals::model::collection::CollectionKind::{self, Hash, List, Set, SortedSet, Stream};
+use reknit::internals::redis::RedisReply::{self, Array, Bulk, Integer, Map, Null, Status};
 
 use super::content::{KeyContent, ModelElement};
 use super::shared_list::SharedList;

@@ -2,8 +2,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use reknit::model::collection::CollectionKind;
-use reknit::model::{Causality, Dot, Key, Request, Version, VersionId};
+use reknit::internals::model::collection::CollectionKind;
+use reknit::internals::model::{Causality, Dot, Key, Request, Version, VersionId};
 
 use super::rows::{LIFE, ModelLife, bounds, lives, value_of};
 use crate::check::Finding;

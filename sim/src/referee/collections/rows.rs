@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 
 use bytes::Bytes;
-use reknit::model::{Causality, Key, Policy, Stamp, Version};
-use reknit::protocol::conflict::view;
+use reknit::internals::model::{Causality, Key, Policy, Stamp, Version};
+use reknit::internals::protocol::conflict::view;
 use serde_json::Value;
 
 use crate::check::Dump;
@@ -50,7 +50,7 @@ pub(super) fn value_of(row: &[Version]) -> Option<(Bytes, u64)> {
 }
 
 /// The fields of a cell are private, but its encoding is fixed.
-pub(crate) fn fields_of(cell: &reknit::model::Cell) -> Value {
+pub(crate) fn fields_of(cell: &reknit::internals::model::Cell) -> Value {
     serde_json::to_string(cell).and_then(|text| serde_json::from_str(&text)).expect("a cell is data")
 }
 

@@ -1,5 +1,5 @@
 use bytes::Bytes;
-use reknit::model::{Dot, Key, Origin, PartitionId, Placement, Stamp, Version, WallTime};
+use reknit::internals::model::{Dot, Key, Origin, PartitionId, Placement, Stamp, Version, WallTime};
 
 use super::{DiskView, Leftover, leftover};
 use crate::check::Dump;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::explain::{self, FactsOfKey, write_id};
-use reknit::model::{Key, Policy, Version};
-use reknit::protocol::conflict::order;
+use reknit::internals::explain::{self, FactsOfKey, write_id};
+use reknit::internals::model::{Key, Policy, Version};
+use reknit::internals::protocol::conflict::order;
 
 use super::Inquiry;
 use crate::clocks::START_MILLIS;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use reknit::explain::{Lack, ValueAccount};
-use reknit::model::{Key, Version};
+use reknit::internals::explain::{Lack, ValueAccount};
+use reknit::internals::model::{Key, Version};
 
 use super::{Inquiry, time};
 use crate::report::recording::{Delivery, RecordedEvent};

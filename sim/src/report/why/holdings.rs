@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::explain;
+use reknit::internals::explain;
 
 use super::Inquiry;
 use crate::check::violation::abbreviated;

@@ -9,8 +9,8 @@ mod holdings;
 
 use std::time::Duration;
 
-use reknit::explain::{self, FactsOfKey, ValueAccount};
-use reknit::model::{Key, Policies};
+use reknit::internals::explain::{self, FactsOfKey, ValueAccount};
+use reknit::internals::model::{Key, Policies};
 
 use super::key_log::{VersionArrival, wall_millis};
 use super::recording::Recording;

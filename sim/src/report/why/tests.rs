@@ -1,6 +1,6 @@
 //! Asks whole runs. Each conflict is also written as a scenario from what the nodes know, and must end alike there.
 
-use reknit::explain::replay::{self, ReplayOptions};
+use reknit::internals::explain::replay::{self, ReplayOptions};
 
 use super::*;
 use crate::outcome::RunVerdict;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::placement_text;
+use reknit::internals::model::placement_text;
 use serde_saphyr::Spanned;
 
 use super::super::placement::{PlacementStep, labels, rules};

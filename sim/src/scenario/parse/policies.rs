@@ -1,6 +1,6 @@
 //! The field `policies`, in the syntax of a node's configuration file.
 
-use reknit::model::Policies;
+use reknit::internals::model::Policies;
 use serde_saphyr::Spanned;
 
 use super::super::figures::policies;

@@ -3,11 +3,11 @@
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use reknit::model::PartitionId;
-use reknit::storage::gaps::{GapLayer, RowGap, StoreGaps};
-use reknit::storage::memory::Tables;
-use reknit::storage::partition::{self, PartitionReader};
-use reknit::storage::{Read, Table, rows, split};
+use reknit::internals::model::PartitionId;
+use reknit::internals::storage::gaps::{GapLayer, RowGap, StoreGaps};
+use reknit::internals::storage::memory::Tables;
+use reknit::internals::storage::partition::{self, PartitionReader};
+use reknit::internals::storage::{Read, Table, rows, split};
 
 use crate::random::MomentRng;
 

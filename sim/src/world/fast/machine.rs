@@ -5,13 +5,13 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Request, RequestId};
-use reknit::node::{Input, Output, Pulse, RequestQueue, StateMachine};
-use reknit::protocol::link::Switch;
-use reknit::protocol::wire::codec::Assembler;
-use reknit::storage::memory::{Fails, Follower, Memory, Tables};
-use reknit::storage::{Read, StorageError};
-use reknit::store::SharedReader;
+use reknit::internals::model::{Request, RequestId};
+use reknit::internals::node::{Input, Output, Pulse, RequestQueue, StateMachine};
+use reknit::internals::protocol::link::Switch;
+use reknit::internals::protocol::wire::codec::Assembler;
+use reknit::internals::storage::memory::{Fails, Follower, Memory, Tables};
+use reknit::internals::storage::{Read, StorageError};
+use reknit::internals::store::SharedReader;
 
 use super::corruption;
 use crate::calls::WorldDisks;

@@ -4,12 +4,12 @@
 use std::collections::BTreeMap;
 use std::pin::pin;
 
-use reknit::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run_observed};
-use reknit::model::{NodeId, Now, RequestId};
-use reknit::node::{Input, Output, Pulse};
-use reknit::protocol::link::Notary;
-use reknit::protocol::wire::codec::WireError;
-use reknit::storage::{Storage, StorageError};
+use reknit::internals::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run};
+use reknit::internals::model::{NodeId, Now, RequestId};
+use reknit::internals::node::{Input, Output, Pulse};
+use reknit::internals::protocol::link::Notary;
+use reknit::internals::protocol::wire::codec::WireError;
+use reknit::internals::storage::{Storage, StorageError};
 use reknit_actor_sim::parts::hosts::{NodeClock, NodeNetwork, SimNetwork, sleep_until, spawn, until_panic};
 use tokio::sync::mpsc;
 
@@ -80,7 +80,7 @@ impl Process {
         let mut running = AnyNode::open(store, start, placement, tap, clock.now())?;
         let mut observer =
             OutputReporter { world: world.clone(), node, client, ids: BTreeMap::new(), links, pulse: None };
-        run_observed(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
+        run(&mut running, &clock, &mut network, &mut envelopes, &mut observer).await
     }
 }
 

@@ -7,13 +7,13 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::driver::RequestEnvelope;
-use reknit::model::{Address, Instant, Now, Reply, Request};
-use reknit::protocol::wire::codec;
-use reknit::storage::engine::{Engine, Reader};
-use reknit::storage::memory::Tables;
-use reknit::storage::{Read, StorageError};
-use reknit::store::SharedReader;
+use reknit::internals::driver::RequestEnvelope;
+use reknit::internals::model::{Address, Instant, Now, Reply, Request};
+use reknit::internals::protocol::wire::codec;
+use reknit::internals::storage::engine::{Engine, Reader};
+use reknit::internals::storage::memory::Tables;
+use reknit::internals::storage::{Read, StorageError};
+use reknit::internals::store::SharedReader;
 use reknit_actor_sim::parts::hosts::{self, Surroundings};
 use tokio::sync::{Notify, Semaphore, mpsc, oneshot};
 

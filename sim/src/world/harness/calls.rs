@@ -10,8 +10,8 @@ use std::fmt;
 use std::sync::{Arc, Mutex};
 use std::time::Duration;
 
-use reknit::driver::{RequestEnvelope, Tasks};
-use reknit::model::{Key, Placement, Reply, Request};
+use reknit::internals::driver::{RequestEnvelope, Tasks};
+use reknit::internals::model::{Key, Placement, Reply, Request};
 use tokio::sync::oneshot;
 
 use super::Harness;
@@ -74,7 +74,7 @@ impl StoreCalls {
     }
 
     /// The replies to the Redis commands of a call.
-    pub fn take_replies(&self, id: u64) -> Vec<reknit::redis::RedisReply> {
+    pub fn take_replies(&self, id: u64) -> Vec<reknit::internals::redis::RedisReply> {
         self.memory.lock().replies.remove(&id).unwrap_or_default()
     }
 }

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::protocol::link::Notary;
+use reknit::internals::protocol::link::Notary;
 
 use super::Harness;
 use super::notary::{Introductions, SimCertificates};

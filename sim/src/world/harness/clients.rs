@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Condition, Dot, Key, Refusal, Reply, Request, Stamp};
+use reknit::internals::model::{Condition, Dot, Key, Refusal, Reply, Request, Stamp};
 
 use super::Harness;
 use super::monitors::PendingRequest;

@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use reknit::model::WallTime;
-use reknit::node::Settings;
+use reknit::internals::model::WallTime;
+use reknit::internals::node::Settings;
 
 use super::script::START_INTERVAL;
 use crate::check::clock::ClockBounds;

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::MemberState;
+use reknit::internals::model::MemberState;
 
 use super::Harness;
 use super::progress::RunState;

@@ -2,11 +2,11 @@
 
 use std::time::Duration;
 
-use reknit::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
-use reknit::storage::memory::Memory;
-use reknit::storage::rows::{self, MemberRow};
-use reknit::storage::{Batch, Read, Table, backup};
-use reknit::testing::golden;
+use reknit::internals::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
+use reknit::internals::storage::memory::Memory;
+use reknit::internals::storage::rows::{self, MemberRow};
+use reknit::internals::storage::{Batch, Read, Table, backup};
+use reknit::internals::testing::golden;
 
 use super::Harness;
 use super::clients::ClientRequest;

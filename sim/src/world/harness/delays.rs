@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Ack, Request};
-use reknit::node::Event;
+use reknit::internals::model::{Ack, Request};
+use reknit::internals::node::Event;
 
 use super::Harness;
 use super::progress::RunState;

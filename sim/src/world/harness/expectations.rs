@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::Request;
+use reknit::internals::model::Request;
 
 use super::Harness;
 use super::clients::ClientRequest;

@@ -5,7 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Reply, Request, Status};
+use reknit::internals::model::{Reply, Request, Status};
 
 use super::Harness;
 use super::clock_bounds::clock_bounds;

@@ -3,9 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::node::Event;
-use reknit::protocol::identity::{Belonging, Caller, Comparison, OwnPlace, SETTLE_TIME};
-use reknit::storage::Read;
+use reknit::internals::node::Event;
+use reknit::internals::protocol::identity::{Belonging, Caller, Comparison, OwnPlace, SETTLE_TIME};
+use reknit::internals::storage::Read;
 
 use super::Harness;
 use super::nodes::SimNode;
@@ -126,7 +126,7 @@ impl Harness {
         &mut self,
         node: usize,
         disk: &dyn Read,
-    ) -> Result<(), reknit::storage::StorageError> {
+    ) -> Result<(), reknit::internals::storage::StorageError> {
         self.identities.members.insert(node, stored_members(disk)?);
         self.identities.current.insert(node);
         Ok(())

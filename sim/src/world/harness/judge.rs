@@ -3,8 +3,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Key, NodeId, Request, Version};
-use reknit::storage::rows;
+use reknit::internals::model::{Key, NodeId, Request, Version};
+use reknit::internals::storage::rows;
 use xxhash_rust::xxh3::Xxh3Default;
 
 use super::Harness;
@@ -34,7 +34,7 @@ impl Harness {
         self.membership.tables.insert(self.nodes[node].settings.id.clone(), members);
     }
 
-    pub(crate) fn policies_of(&self, node: usize) -> &reknit::model::Policies {
+    pub(crate) fn policies_of(&self, node: usize) -> &reknit::internals::model::Policies {
         &self.nodes[node].settings.policies
     }
 

@@ -4,8 +4,8 @@
 
 use std::time::Duration;
 
-use reknit::model::ClusterLevel;
-use reknit::node::Event;
+use reknit::internals::model::ClusterLevel;
+use reknit::internals::node::Event;
 
 use super::Harness;
 use super::nodes::NodePower;

@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::WallTime;
+use reknit::internals::model::WallTime;
 
 use super::Harness;
 use crate::check::Site;

@@ -3,8 +3,8 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Condition, DotSet, Key, NodeId, PartitionId, Retired, WallTime};
-use reknit::protocol::wire::codec::Assembler;
+use reknit::internals::model::{Condition, DotSet, Key, NodeId, PartitionId, Retired, WallTime};
+use reknit::internals::protocol::wire::codec::Assembler;
 
 use crate::check::membership::{MembershipClaims, MembershipViews, StoredMembers};
 use crate::links::FrameCopy;

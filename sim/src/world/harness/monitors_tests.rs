@@ -1,4 +1,4 @@
-use reknit::model::Origin;
+use reknit::internals::model::Origin;
 
 use super::*;
 

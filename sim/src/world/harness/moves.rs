@@ -3,11 +3,11 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::model::{Candidate, NodeId, PartitionId, Placement, Refusal, Reply, Request};
-use reknit::node::Event;
-use reknit::node::rules::{RULES_DUE, StartRules, rules_for_start};
-use reknit::partitioned::PlacementSettings;
-use reknit::storage::Read;
+use reknit::internals::model::{Candidate, NodeId, PartitionId, Placement, Refusal, Reply, Request};
+use reknit::internals::node::Event;
+use reknit::internals::node::rules::{RULES_DUE, StartRules, rules_for_start};
+use reknit::internals::partitioned::PlacementSettings;
+use reknit::internals::storage::Read;
 
 use super::Harness;
 use super::clients::ClientRequest;

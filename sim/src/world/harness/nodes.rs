@@ -3,12 +3,12 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::config::Config;
-use reknit::model::{ClusterRules, Mode, Policies, WallTime};
-use reknit::node::Settings;
-use reknit::node::rules::StartRules;
-use reknit::partitioned::PlacementSettings;
-use reknit::storage::Batch;
+use reknit::internals::config::Config;
+use reknit::internals::model::{ClusterRules, Mode, Policies, WallTime};
+use reknit::internals::node::Settings;
+use reknit::internals::node::rules::StartRules;
+use reknit::internals::partitioned::PlacementSettings;
+use reknit::internals::storage::Batch;
 use reknit_actor_sim::parts::disk_timing::DiskTiming;
 
 use super::notary::SimCertificates;

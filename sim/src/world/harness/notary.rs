@@ -6,8 +6,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::NodeId;
-use reknit::protocol::link::Notary;
+use reknit::internals::model::NodeId;
+use reknit::internals::protocol::link::Notary;
 
 /// The certificates of one process. Clones share them.
 #[derive(Clone, Debug, Default)]

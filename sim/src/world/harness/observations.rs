@@ -5,11 +5,11 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Address, DotSet, Instant, Key, PartitionId, key};
-use reknit::node::{Event, Output};
-use reknit::protocol::Message;
-use reknit::protocol::wire::codec::{self, WireError};
-use reknit::protocol::wire::message::{Data, Handshake};
+use reknit::internals::model::{Address, DotSet, Instant, Key, PartitionId, key};
+use reknit::internals::node::{Event, Output};
+use reknit::internals::protocol::Message;
+use reknit::internals::protocol::wire::codec::{self, WireError};
+use reknit::internals::protocol::wire::message::{Data, Handshake};
 
 use super::nodes::{NodePower, NodeStart, SimNode};
 use super::{Harness, NewCollection, Transmission, partitions};
@@ -565,7 +565,7 @@ impl Harness {
 /// The kind of message that a frame belongs to, read from its header.
 fn message_kind(frame: &[u8]) -> &'static str {
     const KIND_AT: usize = 8;
-    if reknit::protocol::link::LinkFrame::of(frame).is_some() {
+    if reknit::internals::protocol::link::LinkFrame::of(frame).is_some() {
         return "packet";
     }
     frame.get(KIND_AT).map_or("unknown", |kind| codec::name_of(*kind))

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::node::Event;
+use reknit::internals::node::Event;
 
 use super::Harness;
 use crate::referee::collections::CallFaults;

@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::{DotSet, PartitionId};
-use reknit::node::{Event, Level};
-use reknit::protocol::Message;
+use reknit::internals::model::{DotSet, PartitionId};
+use reknit::internals::node::{Event, Level};
+use reknit::internals::protocol::Message;
 
 use super::Harness;
 use super::monitors::PartitionCollection;

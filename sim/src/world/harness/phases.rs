@@ -13,8 +13,8 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::Request;
-use reknit::node::settings::Timing;
+use reknit::internals::model::Request;
+use reknit::internals::node::settings::Timing;
 
 use super::Harness;
 use super::clients::ClientRequest;

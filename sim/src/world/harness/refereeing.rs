@@ -3,9 +3,9 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::model::{Key, MemberState, NodeId};
-use reknit::node::Event;
-use reknit::node::settings::CollisionRule;
+use reknit::internals::model::{Key, MemberState, NodeId};
+use reknit::internals::node::Event;
+use reknit::internals::node::settings::CollisionRule;
 
 use super::Harness;
 use crate::check::promises::ABSENT;

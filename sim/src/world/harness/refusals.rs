@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::Mode;
+use reknit::internals::model::Mode;
 
 use super::Harness;
 use super::nodes::NodePower;

@@ -5,7 +5,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::model::{Refusal, Reply};
+use reknit::internals::model::{Refusal, Reply};
 
 use super::Harness;
 use crate::check::answers::CallAnswer;

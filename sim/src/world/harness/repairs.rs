@@ -3,10 +3,10 @@
 use std::ops::Bound;
 use std::time::Duration;
 
-use reknit::model::{Key, PartitionId};
-use reknit::storage::gaps::Harm;
-use reknit::storage::partition::{self, PartitionReader};
-use reknit::storage::{Read, StorageError, rows};
+use reknit::internals::model::{Key, PartitionId};
+use reknit::internals::storage::gaps::Harm;
+use reknit::internals::storage::partition::{self, PartitionReader};
+use reknit::internals::storage::{Read, StorageError, rows};
 use reknit_judge::{Event, NewDisk};
 
 use super::Harness;

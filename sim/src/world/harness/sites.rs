@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::protocol::link::{LinkFrame, close_frame};
+use reknit::internals::protocol::link::{LinkFrame, close_frame};
 
 use super::Harness;
 use crate::check::links::LinkWork;
@@ -178,7 +178,12 @@ impl Harness {
     }
 
     /// Judges the queues of a node, as its status shows them.
-    pub(super) fn judge_queues(&mut self, at: Duration, node: usize, status: &reknit::model::Status) {
+    pub(super) fn judge_queues(
+        &mut self,
+        at: Duration,
+        node: usize,
+        status: &reknit::internals::model::Status,
+    ) {
         let work = std::cell::LazyCell::new(|| LinkWork::of(&self.scenario));
         let found = status.peers.iter().find_map(|peer| {
             let queued = peer.link.as_ref().filter(|link| link.via.is_none() && link.backlog > 0)?.backlog;

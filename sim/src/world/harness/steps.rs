@@ -3,8 +3,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{ClusterLevel, Key, Mode, NodeId, Policy, Request};
-use reknit::node::settings::Timing;
+use reknit::internals::model::{ClusterLevel, Key, Mode, NodeId, Policy, Request};
+use reknit::internals::node::settings::Timing;
 use reknit_actor_sim::parts::faults::{ClockStep, LinkStep};
 
 use super::Harness;

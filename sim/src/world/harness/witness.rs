@@ -7,8 +7,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use bytes::Bytes;
-use reknit::model::{Key, Placement, Reply, Request};
-use reknit::node::Event as LoggedEvent;
+use reknit::internals::model::{Key, Placement, Reply, Request};
+use reknit::internals::node::Event as LoggedEvent;
 use reknit_judge::{Action, Context, Event, History, NewDisk, Operation};
 
 use super::Harness;
@@ -65,7 +65,7 @@ enum WitnessedQuestion {
 const LISTENING_PROBES: u32 = 5;
 
 impl RunWitness {
-    pub fn of(scenario: &Scenario, settings: &reknit::node::Settings) -> RunWitness {
+    pub fn of(scenario: &Scenario, settings: &reknit::internals::node::Settings) -> RunWitness {
         let history = History {
             settings: pace::settings_of(scenario, settings),
             operations: Vec::new(),
@@ -342,7 +342,7 @@ impl Harness {
 }
 
 pub(in crate::world) fn placed_prefixes(placement: &Placement, nodes: usize) -> Vec<Event> {
-    let event = |rule: &reknit::model::PlacementRule| Event::Placed {
+    let event = |rule: &reknit::internals::model::PlacementRule| Event::Placed {
         prefix: rule.prefix.clone().into(),
         partitions: rule.partitions,
         is_everywhere: rule.on.is_none()

@@ -5,8 +5,8 @@ use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use reknit::StoreErrorKind;
-use reknit::model::{Key, key};
-use reknit::redis::RedisReply;
+use reknit::internals::model::{Key, key};
+use reknit::internals::redis::RedisReply;
 use serde_json::{Value as Json, json};
 
 use super::client::{HttpAnswer, NodeClient, value_in};

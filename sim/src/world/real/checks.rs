@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::Result;
-use reknit::model::{ClusterLevel, Key, Policy, Request, key};
+use reknit::internals::model::{ClusterLevel, Key, Policy, Request, key};
 use reknit_judge::{Context, Event};
 
 use super::calls::RealCaller;

@@ -5,7 +5,7 @@ use std::time::Duration;
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
-use reknit::model::{Ack, Key, Lifetime, Request};
+use reknit::internals::model::{Ack, Key, Lifetime, Request};
 use serde_json::Value as Json;
 use ureq::Agent;
 use ureq::http::HeaderMap;

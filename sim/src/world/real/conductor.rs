@@ -7,9 +7,9 @@ use std::sync::mpsc::{Receiver, Sender, channel};
 use std::time::{Duration, Instant};
 
 use anyhow::{Result, anyhow};
-use reknit::model::{Key, Origin, Policies, WallTime};
-use reknit::storage::backup;
-use reknit::storage::memory::Memory;
+use reknit::internals::model::{Key, Origin, Policies, WallTime};
+use reknit::internals::storage::backup;
+use reknit::internals::storage::memory::Memory;
 use reknit_judge::Event;
 use serde_json::Value as Json;
 use tempfile::TempDir;

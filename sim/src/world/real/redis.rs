@@ -4,7 +4,7 @@ use std::io::{Read, Write};
 use std::net::{Ipv4Addr, TcpStream};
 
 use bytes::Bytes;
-use reknit::redis::RedisReply;
+use reknit::internals::redis::RedisReply;
 use resp_rs::resp3::{Frame, Parser, frame_to_bytes};
 
 use super::client::PATIENCE;

@@ -4,8 +4,8 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use anyhow::{Context, Result};
-use reknit::model::{ClusterLevel, Placement};
-use reknit::node::settings::CollisionRule;
+use reknit::internals::model::{ClusterLevel, Placement};
+use reknit::internals::node::settings::CollisionRule;
 use reknit_actor_sim::parts::faults::LinkStep;
 use reknit_judge::{Event, NewDisk};
 use serde_json::{Value as Json, json};

@@ -3,7 +3,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
 
-use reknit::model::{Ack, Key, Reply, Request};
+use reknit::internals::model::{Ack, Key, Reply, Request};
 use reknit_judge::{Action, Context, Event, Found, History, Operation, Outcome};
 
 use super::client::HttpAnswer;

@@ -17,7 +17,7 @@ pub mod view;
 pub use dag::{Dag, Hidden};
 pub(crate) use rank::{BranchOrder, branch_order};
 pub use transaction::{Transaction, is_well_formed};
-pub use view::{Fate, State, View, state_at};
+pub use view::{Fate, View};
 
 use std::collections::{BTreeMap, BTreeSet};
 

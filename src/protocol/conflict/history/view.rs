@@ -133,12 +133,6 @@ impl View {
     }
 }
 
-/// The value after the transaction `at`: the result of applying all its ancestors and then itself, the network's
-/// branch first.
-pub fn state_at(dag: &Dag, at: usize) -> Option<State> {
-    replay(dag, &with_ancestors(dag, at)).0
-}
-
 /// The value that a strategy shows for the transaction `at` and its ancestors alone.
 #[doc(hidden)]
 pub fn state_under(dag: &Dag, strategy: Strategy, at: usize) -> Option<State> {

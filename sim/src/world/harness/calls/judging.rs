@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::StoreErrorKind;
-use reknit::model::{Dot, Key, PartitionId, Version};
+use reknit::internals::model::{Dot, Key, PartitionId, Version};
 
 use crate::calls::WorldDisks;
 use crate::check::answers::plain;

@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::model::{Reply, Request};
+use reknit::internals::model::{Reply, Request};
 
 use crate::oracle::OpId;
 use crate::oracle::steps::{removes_rows, reply_of, write_of};

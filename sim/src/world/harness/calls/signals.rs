@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use reknit::driver::Tasks;
+use reknit::internals::driver::Tasks;
 use tokio::sync::oneshot;
 
 use crate::scenario::Boundary;

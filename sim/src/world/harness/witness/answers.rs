@@ -4,9 +4,9 @@ use std::collections::BTreeMap;
 
 use bytes::Bytes;
 use reknit::StoreErrorKind;
-use reknit::model::steps::AtomicStep;
-use reknit::model::{Ack, Condition, Key, Lifetime, Refusal, Reply, Request, VersionId};
-use reknit::redis::RedisReply;
+use reknit::internals::model::steps::AtomicStep;
+use reknit::internals::model::{Ack, Condition, Key, Lifetime, Refusal, Reply, Request, VersionId};
+use reknit::internals::redis::RedisReply;
 use reknit_judge::{Action, Change, Context, Found, Outcome, Stamp};
 
 use crate::calls::client::filled;
@@ -61,7 +61,7 @@ pub(in crate::world) fn of_request(request: Request, context: Context, reply: Op
         // A read of several nodes may return what one of them lacks, like a majority read, but owes nothing.
         Request::Read { .. } => return Vec::new(),
         Request::Import { entries } => {
-            let write = |entry: reknit::model::Entry| Action::Write {
+            let write = |entry: reknit::internals::model::Entry| Action::Write {
                 key: bytes_of(&entry.key),
                 change: Change::Put(entry.version.value, reknit_judge::Lifetime::Forever),
                 context: Context::None,

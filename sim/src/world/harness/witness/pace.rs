@@ -2,8 +2,8 @@
 
 use std::time::Duration;
 
-use reknit::model::{Policy, Strategy};
-use reknit::node::settings::CollisionRule;
+use reknit::internals::model::{Policy, Strategy};
+use reknit::internals::node::settings::CollisionRule;
 use reknit_judge::{Event, Settings};
 
 use super::is_harmless;
@@ -26,7 +26,10 @@ const STEP_BYTES: usize = 300;
 /// From this number of process starts on, a cluster has retired origins.
 const STARTS_KEPT: u32 = 1_000;
 
-pub(in crate::world) fn settings_of(scenario: &Scenario, node: &reknit::node::Settings) -> Settings {
+pub(in crate::world) fn settings_of(
+    scenario: &Scenario,
+    node: &reknit::internals::node::Settings,
+) -> Settings {
     let config = &scenario.config;
     let (recovery_time, delivery_time) = if scenario.sites.are_used() { SITE_PACE } else { FAST_PACE };
     let bytes: usize = scenario.timeline.iter().map(|timed| bytes_of(&timed.step)).sum();

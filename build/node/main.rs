@@ -7,6 +7,6 @@ use std::process::ExitCode;
 static ALLOCATOR: mimalloc::MiMalloc = mimalloc::MiMalloc;
 
 fn main() -> ExitCode {
-    reknit::cli::name_commit(reknit_commit::current!());
-    reknit::cli::serve::main(std::env::args_os())
+    reknit::name_commit(reknit_commit::current!());
+    reknit::serve(std::env::args_os())
 }

@@ -2,15 +2,17 @@
 
 use bytes::Bytes;
 
-use crate::redis::arguments::{CommandArguments, number};
-use crate::redis::call::CommandCall;
-use crate::redis::catalogue::{CommandKind, admit, find};
-use crate::redis::listing::DatabaseListing;
-use crate::redis::reply::{ReplyError, ReplyResult, count};
-use crate::redis::rights::NeededRight::Script;
+use super::arguments::{CommandArguments, number};
+use super::call::{CommandCall, ScriptCommands};
+use super::catalogue::{CommandKind, admit, find};
+use super::listing::DatabaseListing;
+use super::reply::{ReplyError, ReplyResult, count};
+use super::rights::NeededRight::Script;
+
+pub(super) const SCRIPT_COMMANDS: ScriptCommands = ScriptCommands { run, is_allowed };
 
 /// Runs a command that a script calls.
-pub(super) fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_only: bool) -> ReplyResult {
+fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_only: bool) -> ReplyResult {
     let spec = admit(request, Some(call.rights)).map_err(|error| {
         match request.first().and_then(|name| find(name)) {
             None => ReplyError(error.0.replacen(
@@ -34,13 +36,13 @@ pub(super) fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_onl
     if is_read_only && spec.writes() {
         return Err("ERR Write commands are not allowed from read-only scripts.".into());
     }
-    call.transaction.begin_command(spec.writes(), crate::redis::needs::of(spec, request));
-    crate::redis::queues::note(call, spec, request);
+    call.transaction.begin_command(spec.writes(), super::needs::of(spec, request));
+    super::queues::note(call, spec, request);
     function(call, &mut CommandArguments::new(spec.name, request))
 }
 
 /// `redis.acl_check_cmd`: 1 if the client's token allows a command with its keys, otherwise 0.
-pub(super) fn is_allowed(call: &CommandCall<'_, '_>, request: &[Bytes]) -> ReplyResult {
+fn is_allowed(call: &CommandCall<'_, '_>, request: &[Bytes]) -> ReplyResult {
     let spec = request.first().and_then(|name| find(name));
     let spec = spec.ok_or("ERR Invalid command passed to redis.acl_check_cmd()")?;
     if !spec.takes(request.len()) {
