@@ -204,7 +204,9 @@ pub mod protocol {
 }
 
 pub mod redis {
-    pub use crate::redis::{RedisReply, RedisService, RedisSession, serve};
+    #[cfg(feature = "server")]
+    pub use crate::redis::serve;
+    pub use crate::redis::{RedisReply, RedisService, RedisSession};
 }
 
 pub mod storage {

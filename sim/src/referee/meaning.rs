@@ -43,7 +43,7 @@ impl KeyLedger {
             let is_timeless = known.base.dots.iter().chain([dot]).all(|dot| is_lasting(self.version(*dot)));
             // Joining a version that has passed a deadline can end the increments of another one.
             let has_joined_an_end = known.base.dots.len() > 1 && has_deadlines;
-            // `limit:increments-below-3`: a write may have replaced such an increment without having seen it.
+            // A write may have replaced an increment of a format before 4 without having seen it.
             let is_unseen_write =
                 |other: &Dot| self.versions[other].added.is_none() && !self.past(*other).contains(dot);
             let may_be_replaced = matches!(known.version.causality, Causality::Counter(_))
