@@ -5,7 +5,11 @@ about: >
 cluster:
   nodes: a
   later: x y
-  config: { policies: counter/=counter siblings/=siblings }
+  config:
+    policies: >
+      counter/=counter siblings/=siblings fail/=history:fail prefer-local/=history:prefer-local
+      prefer-network/=history:prefer-network local-over-network/=history:local-over-network
+      network-over-local/=history:network-over-local
 
 timeline:
   - 1s open-recorded 3 x y

@@ -111,6 +111,9 @@ impl SessionCost {
 
 /// Encoded size of a message with its handshake id.
 fn frames(message: &Message) -> Result<usize> {
-    let message = Message::Data(Data { handshake: 1, quorum: 0, data: Box::new(message.clone()) });
+    let message = Message::TestifiedData(
+        Data { handshake: 1, quorum: 0, data: Box::new(message.clone()) },
+        Default::default(),
+    );
     Ok(codec::encode(&message, 1)?.iter().map(bytes::Bytes::len).sum())
 }

@@ -90,7 +90,7 @@
       replace: |
         let mut message = message;
         let mut inner = &mut message;
-        while let Message::Data(data) = inner {
+        while let Message::Data(data) | Message::TestifiedData(data, _) = inner {
             inner = &mut *data.data;
         }
         let entries = match inner {

@@ -35,7 +35,6 @@ use crate::check::clock::ClockBounds;
 use crate::check::counters::CounterChecker;
 use crate::check::facts::{Facts, Floor, KeyNo, NodeNo};
 use crate::check::histories::HistoryChecker;
-use crate::check::majority::MajorityChecker;
 use crate::check::no_invention::{ClockQuality, KeyOperation};
 use crate::check::orphans::OrphanChecker;
 use crate::check::promises::{CONV, LOG};
@@ -61,7 +60,6 @@ pub struct Oracle {
     siblings: SiblingChecker,
     counters: CounterChecker,
     cells: CellChecker,
-    majorities: MajorityChecker,
     orphans: OrphanChecker,
     /// Operations on keys under the default conflict policy.
     ops: BTreeMap<OpId, ClientOp>,
@@ -160,11 +158,6 @@ impl Oracle {
         self.histories.set_policies(policies);
     }
 
-    /// Sets the number of nodes that form the cluster.
-    pub fn set_size(&mut self, size: usize) {
-        self.majorities.set_size(size);
-    }
-
     /// A client sends a request to a node. Ignores requests that are not about a key.
     pub fn invoked(&mut self, at: Duration, op: OpId, node: &str, request: &Request) {
         self.orphans.invoked(op.0, request);
@@ -199,7 +192,6 @@ impl Oracle {
             }
             return;
         }
-        self.majorities.invoked(op.0, request);
         let (node, key) = (self.facts.node_number(node), self.facts.key_number(key));
         self.facts.key_mut(key).submitted.submit(&operation);
         let client_op = ClientOp {
@@ -263,9 +255,13 @@ impl Oracle {
             Message::StepEnd(StepEnd { seen, .. }) => {
                 self.tally.add_many(CountedEvent::PullCompleted, usize::from(seen.is_some()));
             }
-            Message::Data(Data { data, .. }) => self.sent(at, from, data),
+            Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => {
+                self.sent(at, from, data)
+            }
             Message::Sync(sync) => self.observe_entries(at, from, &sync.entries),
-            Message::ReadReply(ReadReply { entries, .. }) | Message::Repair(Repair { entries }) => {
+            Message::ReadReply(ReadReply { entries, .. })
+            | Message::NoCopyReply(ReadReply { entries, .. })
+            | Message::Repair(Repair { entries }) => {
                 self.observe_entries(at, from, entries);
             }
             Message::Evidence(part) => self.facts.note_evidence(&part.keys),
@@ -281,6 +277,7 @@ impl Oracle {
             | Message::ReadRequest(_)
             | Message::MemberTable(_)
             | Message::Handshake(_)
+            | Message::LeveledHandshake(_, _)
             | Message::DotsRequest(_)
             | Message::Dots(_)
             | Message::GcWatermarksRequest(_)
@@ -381,14 +378,8 @@ impl Oracle {
         self.histories.resync_began();
     }
 
-    /// A node was removed, or others believe so.
+    /// A node left the cluster or was removed, or others believe so.
     pub fn departed(&mut self) {
-        self.left();
-        self.majorities.end();
-    }
-
-    /// A node left the cluster in order. A majority of the others has its data.
-    pub(crate) fn left(&mut self) {
         self.counters.departed();
         self.cells.departed();
     }
@@ -401,7 +392,6 @@ impl Oracle {
 
     /// A node logs an event. An event with level error asks an operator to act, so it violates LOG.
     pub fn logged(&mut self, at: Duration, node: &str, event: &Event) {
-        self.majorities.logged(node, event.name);
         match event.name {
             "resync" => {
                 self.histories.was_outside(node);

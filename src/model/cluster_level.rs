@@ -4,7 +4,7 @@
 //!
 //! To change a format or a message:
 //! - Do not change an existing type of the wire, the frame header or the token `reknit/1`. Add a variant at the end of its
-//!   enum, and leave [`Vacant`] in the place of one that goes.
+//!   enum, and leave [`Vacant`] in the place of one that goes. Hide no meaning in the value of another field.
 //! - Use a new message or kind of data only from a new level on, and name it as a `Feature`. Each level has its own format, which locks
 //!   out earlier releases.
 //! - Do not leave out versions for a peer of a lower level. It would count them as seen. Data flows only
@@ -71,6 +71,12 @@ impl ClusterLevel {
             MemberState::Suspect | MemberState::Down => member.protocol.min < self.0,
             MemberState::Left | MemberState::Forgotten => false,
         }
+    }
+}
+
+impl Default for ClusterLevel {
+    fn default() -> ClusterLevel {
+        ClusterLevel::OLDEST
     }
 }
 

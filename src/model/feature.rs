@@ -11,13 +11,17 @@ pub(crate) enum Feature {
     ValueVotes,
     /// Each sector of the write-ahead log has a checksum and the number of its turn.
     CheckedSectors,
+    /// Messages have fields for the level, the state of a replica and a damaged row.
+    MessageFields,
 }
 
 impl Feature {
     /// The lowest level with this feature.
     pub(crate) const fn level(self) -> ClusterLevel {
         match self {
-            Feature::Successions | Feature::ValueVotes | Feature::CheckedSectors => ClusterLevel::ELEVENTH,
+            Feature::Successions | Feature::ValueVotes | Feature::CheckedSectors | Feature::MessageFields => {
+                ClusterLevel::ELEVENTH
+            }
         }
     }
 }

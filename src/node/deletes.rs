@@ -84,7 +84,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn on_delete_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
         let (cx, handshakes, resync) = (&mut self.cx, &mut self.handshakes, &mut self.deletes.resync);
         match message {
-            Message::Handshake(handshake) => self.on_handshake(from, handshake)?,
+            Message::LeveledHandshake(handshake, level) => self.on_handshake(from, handshake, level)?,
             Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
             Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
             // The peer would adopt the whole GC cut with only a part of its evidence. It asks again.
@@ -110,13 +110,15 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    fn on_handshake(&mut self, from: &NodeId, handshake: Handshake) -> Result<(), StorageError> {
+    fn on_handshake(&mut self, from: &NodeId, handshake: Handshake, level: u16) -> Result<(), StorageError> {
         self.check_handshake(from, &handshake);
-        self.follow_level_in(handshake.policies)?;
+        if handshake.policies == self.handshakes.policies() {
+            self.follow_level_of_peer(level)?;
+        }
         if handshake.answer && handshake.question != 0 && handshake.has_unconfirmed {
             self.on_departure_question(from, handshake.question);
         }
-        self.handshakes.on_handshake(&mut self.cx, from, handshake);
+        self.handshakes.on_handshake(&mut self.cx, from, handshake, level);
         Ok(())
     }
 

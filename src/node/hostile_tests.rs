@@ -16,13 +16,14 @@ use crate::model::{
 };
 use crate::model::{DotSet, LogPosition};
 use crate::protocol::Message;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::dot_digest::DotDigest;
-use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::wire::codec;
 use crate::protocol::wire::message::{
     Data, Gossip, Handshake, MemberTable, NoticeBatch, NoticeReceipt, OfferNote, Ping, Pong, Pull, Push,
     StepEnd, StepPart,
 };
+use crate::protocol::wire::tenth_level;
 use crate::storage::memory::{Memory, Tables};
 use crate::testing::arbitrary;
 use crate::testing::transcript::disk_at;
@@ -154,7 +155,9 @@ impl Play {
                 if fits {
                     self.fit(&from, &mut message);
                 }
-                if let Message::Handshake(Handshake { handshake_id, .. }) = &message {
+                if let Message::Handshake(Handshake { handshake_id, .. })
+                | Message::LeveledHandshake(Handshake { handshake_id, .. }, _) = &message
+                {
                     self.handshake_ids.1.insert(from.clone(), *handshake_id);
                 }
                 let message = if fits { self.within(&from, message) } else { message };
@@ -187,8 +190,11 @@ impl Play {
     /// Turns a message of the first level into one of the node's level.
     fn lift(&self, message: &mut Message) {
         match message {
-            Message::Handshake(Handshake { policies, .. }) => {
-                *policies = Handshakes::digest_of(*policies, self.level)
+            Message::Handshake(told) => {
+                *message = tenth_level::lowered(
+                    Message::LeveledHandshake(told.clone(), self.level.number()),
+                    self.level,
+                );
             }
             Message::MemberTable(MemberTable { members, .. })
             | Message::Ping(Ping { rumours: members, .. })
@@ -235,11 +241,9 @@ impl Play {
             return message;
         }
         let theirs = self.handshake_ids.1.get(from).copied().unwrap_or_default();
-        Message::Data(Data {
-            handshake: self.handshake_ids.0.wrapping_add(theirs),
-            quorum: 0,
-            data: Box::new(message),
-        })
+        let data =
+            Data { handshake: self.handshake_ids.0.wrapping_add(theirs), quorum: 0, data: Box::new(message) };
+        tenth_level::lowered(Message::TestifiedData(data, Testimony::default()), self.level)
     }
 
     fn turn(&mut self, input: Option<Input>) {
@@ -266,11 +270,14 @@ impl Play {
                 codec::encode(&message, 1).expect("what a node says fits the wire");
                 let to = NodeId::new(to.as_str().split(':').next().expect("a host")).expect("a node id");
                 let message = match message {
-                    Message::Data(Data { data, .. }) => *data,
+                    Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => *data,
                     message => message,
                 };
                 match message {
-                    Message::Handshake(Handshake { handshake_id, .. }) => self.handshake_ids.0 = handshake_id,
+                    Message::Handshake(Handshake { handshake_id, .. })
+                    | Message::LeveledHandshake(Handshake { handshake_id, .. }, _) => {
+                        self.handshake_ids.0 = handshake_id
+                    }
                     Message::Pull(Pull { request, .. }) => drop(self.pulls.insert(to, request)),
                     Message::Ping(Ping { nonce, .. }) => drop(self.nonces.insert(to, nonce)),
                     _ => {}

@@ -184,8 +184,8 @@ impl<S: Storage> Node<S> {
             .with_members_max(settings.bounds.members)
             .with_old_names(rows::old_names(&store)?)
             .with_former_members(rows::former_members::load(&store)?);
-        let mut handshakes =
-            Handshakes::new(timing.clone(), settings.data_digest(), &mut rng).at_level(format.level());
+        let mut handshakes = Handshakes::new(timing.clone(), settings.data_digest(), &mut rng);
+        out.level = format.level();
         handshakes.load_progress(&store)?;
         let mut cx = Context { now, store, replica, membership, rng, out };
         let mut node = Node {

@@ -6,6 +6,7 @@ use crate::protocol::Message;
 use crate::protocol::completeness::Testimony;
 use crate::protocol::wire::kinds::{AcceptedSenders, NodePart};
 use crate::protocol::wire::message::Data;
+use crate::protocol::wire::tenth_level;
 use crate::storage::{Storage, StorageError};
 
 impl<S: Storage> Node<S> {
@@ -45,14 +46,13 @@ impl<S: Storage> Node<S> {
             // record.
             cx.membership.on_heard(cx.now, from, &mut cx.out);
         }
+        let message = tenth_level::lifted(message, self.handshakes.policies(), self.handshakes.number(from));
         let (message, quorum, told) = match message {
-            Message::Data(Data { handshake, quorum, data }) => {
-                let number = self.handshakes.number(from);
-                let bits = number.map_or(0, |number| (number ^ handshake) & Testimony::MASK);
-                if !self.handshakes.accepts(cx, from, handshake ^ bits) {
+            Message::TestifiedData(Data { handshake, quorum, data }, told) => {
+                if !self.handshakes.accepts(cx, from, handshake) {
                     return None;
                 }
-                (*data, quorum, Testimony::from_bits(bits))
+                (*data, quorum, told)
             }
             message if message.needs_handshake() => {
                 cx.out.count("messages_without_handshake", 1);
@@ -63,8 +63,7 @@ impl<S: Storage> Node<S> {
         if message.own_kind().is_some_and(|kind| kind.needs_space) {
             // A quorum read stores nothing if this node has seen all versions in the reply.
             let is_seen = |entry: &Entry| cx.replica.seen().contains(entry.version.dot);
-            let adds_nothing =
-                matches!(&message, Message::ReadReply(reply) if reply.entries.iter().all(is_seen));
+            let adds_nothing = matches!(&message, Message::ReadReply(reply) | Message::NoCopyReply(reply) if reply.entries.iter().all(is_seen));
             if !self.space.is_enough() && !adds_nothing {
                 cx.out.count("messages_refused_disk_full", 1);
                 return None;

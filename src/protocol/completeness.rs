@@ -9,6 +9,8 @@
 //! if its disk has no room for the rest.
 //! Each message with data carries its sender's [`Testimony`], so no node has to guess the state of another.
 
+use serde::{Deserialize, Serialize};
+
 use crate::storage::{Batch, Read, StorageError, rows};
 
 /// The numbers are part of the wire format.
@@ -75,32 +77,36 @@ impl Completeness {
 }
 
 /// The word of a replica about itself, at the moment at which it sends a message.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
-pub(crate) struct Testimony {
-    pub state: Completeness,
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+#[serde(into = "u8", try_from = "u8")]
+pub struct Testimony {
+    pub(crate) state: Completeness,
     /// Whether it is outside the quorum. It may then have begun alone, with only its own writes.
-    pub is_outside: bool,
+    pub(crate) is_outside: bool,
     /// Whether it is searching for the versions of a corrupt record.
-    pub is_damaged: bool,
+    pub(crate) is_damaged: bool,
 }
 
 impl Testimony {
-    const SHIFT: u32 = 60;
-    /// The bits of a handshake's number that carry a testimony.
-    pub const MASK: u64 = u64::MAX << Self::SHIFT;
-
     /// Whether a key is absent if this replica lacks it, and a copy may end with its data.
     pub fn vouches(self) -> bool {
         self.state == Completeness::Complete && !self.is_outside
     }
+}
 
-    pub fn bits(self) -> u64 {
-        (self.state as u64 | u64::from(self.is_outside) << 2 | u64::from(self.is_damaged) << 3) << Self::SHIFT
+impl From<Testimony> for u8 {
+    fn from(told: Testimony) -> u8 {
+        told.state as u8 | u8::from(told.is_outside) << 2 | u8::from(told.is_damaged) << 3
     }
+}
 
-    pub fn from_bits(bits: u64) -> Testimony {
-        let bits = (bits >> Self::SHIFT) as usize;
-        Testimony { state: Completeness::ALL[bits & 3], is_outside: bits & 4 != 0, is_damaged: bits & 8 != 0 }
+impl TryFrom<u8> for Testimony {
+    type Error = &'static str;
+
+    fn try_from(bits: u8) -> Result<Testimony, &'static str> {
+        let state = Completeness::ALL[usize::from(bits & 3)];
+        let told = Testimony { state, is_outside: bits & 4 != 0, is_damaged: bits & 8 != 0 };
+        (bits < 16).then_some(told).ok_or("an unknown state of a replica")
     }
 }
 

@@ -33,11 +33,8 @@ fn each_state_survives_a_restart_after_any_other() {
 
 #[test]
 fn a_testimony_keeps_its_bits() {
-    for bits in (0..16).map(|number| number << 60) {
-        assert_eq!(Testimony::from_bits(bits).bits(), bits);
+    for bits in 0..=u8::MAX {
+        assert_eq!(Testimony::try_from(bits).ok().map(u8::from), (bits < 16).then_some(bits));
     }
-    assert_eq!(
-        Testimony { state: Completeness::Copying, is_outside: true, is_damaged: false }.bits(),
-        6 << 60
-    );
+    assert_eq!(u8::from(Testimony { state: Completeness::Copying, is_outside: true, is_damaged: false }), 6);
 }

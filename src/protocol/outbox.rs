@@ -2,9 +2,11 @@
 
 use std::collections::BTreeMap;
 
-use crate::model::{Address, NodeId, Reply, RequestId};
+use crate::model::{Address, ClusterLevel, NodeId, Reply, RequestId};
+use crate::protocol::completeness::Testimony;
 use crate::protocol::link::LinkView;
 use crate::protocol::wire::message::{Data, Message};
+use crate::protocol::wire::tenth_level;
 
 pub use reknit_actor::{Event, Level};
 
@@ -32,25 +34,26 @@ pub struct Outbox {
     handshakes: BTreeMap<NodeId, u64>,
     /// Digest of the quorum. Each message with data names it.
     pub(crate) quorum: u64,
-    /// The bits of this replica's testimony. Each message with data carries them.
-    pub(crate) testimony: u64,
+    /// Each message with data carries it.
+    pub(crate) testimony: Testimony,
+    /// The cluster level that this node has stored. Its messages have the forms of that level.
+    pub(crate) level: ClusterLevel,
     /// The links that the messages will take.
     pub(crate) links: LinkView,
 }
 
 impl Outbox {
-    /// Sends a message to a member. Data is wrapped in [`Message::Data`]; without an open handshake it is
+    /// Sends a message to a member. Data is wrapped in [`Message::TestifiedData`]; without an open handshake it is
     /// dropped, and the peer pulls it later.
-    pub fn send(&mut self, to: &NodeId, message: Message) {
-        if !message.needs_handshake() {
-            self.actions.push(Action::Send(to.clone(), message));
-        } else if let Some(handshake) = self.handshakes.get(to) {
-            let (handshake, quorum) = (*handshake ^ self.testimony, self.quorum);
-            let message = Message::Data(Data { handshake, quorum, data: Box::new(message) });
-            self.actions.push(Action::Send(to.clone(), message));
-        } else {
-            self.count("messages_without_handshake", 1);
+    pub fn send(&mut self, to: &NodeId, mut message: Message) {
+        if message.needs_handshake() {
+            let Some(&handshake) = self.handshakes.get(to) else {
+                return self.count("messages_without_handshake", 1);
+            };
+            let data = Data { handshake, quorum: self.quorum, data: Box::new(message) };
+            message = Message::TestifiedData(data, self.testimony);
         }
+        self.actions.push(Action::Send(to.clone(), tenth_level::lowered(message, self.level)));
     }
 
     /// Sets the handshake that data to a peer is sent in, or closes it with `None`.

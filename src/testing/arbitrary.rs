@@ -350,11 +350,10 @@ fn other_message() -> impl Strategy<Value = Message> {
                 }))
             }),
         (0_u64..3, key()).prop_map(|(poll, key)| Message::ReadRequest(ReadRequest { poll, key })),
-        (0_u64..3, entries()).prop_map(|(poll, entries)| Message::ReadReply(ReadReply {
-            poll,
-            entries,
-            ahead: Vec::new()
-        })),
+        (0_u64..3, entries(), any::<bool>()).prop_map(|(poll, entries, is_copy)| {
+            let reply = ReadReply { poll, entries, ahead: Vec::new() };
+            if is_copy { Message::ReadReply(reply) } else { Message::NoCopyReply(reply) }
+        }),
         entries().prop_map(|entries| Message::Repair(Repair { entries })),
         (0_u64..3, 0_u32..2, 0_u16..3, dot_set()).prop_map(|(request, answer, part, ranges)| {
             Message::RetiredRanges(RetiredRanges {

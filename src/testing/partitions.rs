@@ -1,8 +1,6 @@
 //! A cluster whose nodes hold only some partitions, in simulated time. Every message is encoded and decoded. Messages can
 //! be lost or late, and nodes can crash.
 
-mod restore;
-
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
@@ -75,10 +73,6 @@ pub struct PartitionedCluster<D: TestDisk = Tables> {
     own: BTreeMap<char, PlacementSettings>,
     /// Pairs of nodes between which no message passes: sender and receiver.
     cut: BTreeSet<(char, char)>,
-    /// The nodes of a second cluster on the same network.
-    apart: BTreeSet<char>,
-    /// Sender and receiver of the first message between the two clusters.
-    crossed: Option<(char, char)>,
     /// The conflict policies of nodes that start from now on.
     pub policies: Policies,
     /// Nodes that start as the last release.
@@ -152,8 +146,6 @@ impl<D: TestDisk> PartitionedCluster<D> {
             off: BTreeMap::new(),
             own: BTreeMap::new(),
             cut: BTreeSet::new(),
-            apart: BTreeSet::new(),
-            crossed: None,
             policies: Policies::default(),
             earlier_release: BTreeSet::new(),
             loss: 0.0,
@@ -181,7 +173,7 @@ impl<D: TestDisk> PartitionedCluster<D> {
     /// The node is running.
     pub fn start(&mut self, name: char) {
         let disk = self.off.remove(&name).expect("the node is off");
-        let seeds = self.own.keys().filter(|seed| self.apart.contains(seed) == self.apart.contains(&name));
+        let seeds = self.own.keys();
         let mut settings = stepped::settings(name, seeds.copied(), &self.policies);
         settings.timing.scrub_interval = None;
         if self.earlier_release.contains(&name) {
@@ -391,9 +383,6 @@ impl<D: TestDisk> PartitionedCluster<D> {
             crate::protocol::Message::Bundle(messages) => messages.len() as u64,
             _ => 0,
         };
-        if self.apart.contains(&from) != self.apart.contains(&to) {
-            self.crossed.get_or_insert((from, to));
-        }
         for frame in codec::encode(message, self.numbers).expect("messages fit the limits") {
             self.numbers += 1;
             if self.cut.contains(&(from, to)) || self.rng.random_bool(self.loss) {

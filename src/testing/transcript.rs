@@ -38,7 +38,6 @@ use crate::node::settings::CollisionRule;
 use crate::node::{Input, Node, Output, Settings};
 use crate::protocol::Message;
 use crate::protocol::gc::dot_digest::DotDigest;
-use crate::protocol::gc::handshake::Handshakes;
 use crate::protocol::wire::message::{
     Data, Durable, GcWatermarks, Gossip, Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull,
     Push, ReadReply, Refuse, Repair, ResyncCheck, ResyncVerdicts, Selection, StepEnd, StepPart, VoteReply,
@@ -286,14 +285,14 @@ impl Play {
         let (seen, collected) = sets.split_at(collected_at);
         let seen = self.origins.dots(seen.get(1..).unwrap_or_default());
         let collected = self.origins.dots(collected.get(1..).unwrap_or_default());
-        Message::Handshake(Handshake {
+        let told = Handshake {
             boot_count: 1,
             run: 0,
             draws: 0,
             handshake_id: HANDSHAKE_ID,
             membership_digest: 0,
             quorum: 0,
-            policies: Handshakes::digest_of(self.settings.policies.digest(), self.settings.level_max),
+            policies: self.settings.policies.digest(),
             clock: Stamp::default(),
             has_unconfirmed: false,
             origin: None,
@@ -302,7 +301,8 @@ impl Play {
             answer: false,
             question: 0,
             owners: 0,
-        })
+        };
+        Message::LeveledHandshake(told, self.settings.level_max.number())
     }
 
     fn message(&mut self, peer: &str, said: &str) -> Message {
@@ -403,7 +403,7 @@ impl Play {
         match output {
             Output::Send { to, message } => {
                 let message = match message {
-                    Message::Data(Data { data, .. }) => *data,
+                    Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => *data,
                     message => message,
                 };
                 let to = to.as_str().split(':').next().expect("an address has a host").to_owned();
@@ -425,7 +425,10 @@ impl Play {
             Message::StepEnd(StepEnd { position, .. }) => peer.position = Some(*position),
             Message::VoteRequest(VoteRequest { poll, .. }) => peer.poll = *poll,
             Message::ReadRequest(request) => peer.poll = request.poll,
-            Message::Handshake(Handshake { handshake_id, .. }) => peer.handshake_id = *handshake_id,
+            Message::Handshake(Handshake { handshake_id, .. })
+            | Message::LeveledHandshake(Handshake { handshake_id, .. }, _) => {
+                peer.handshake_id = *handshake_id
+            }
             _ => {}
         }
     }
@@ -443,7 +446,8 @@ impl Play {
                 let after = position.map(|position| format!("after {} ", position.at)).unwrap_or_default();
                 format!("pull {after}{}", self.origins.show_dots(seen.told()))
             }
-            Message::Handshake(Handshake { seen, collected, .. }) => {
+            Message::Handshake(Handshake { seen, collected, .. })
+            | Message::LeveledHandshake(Handshake { seen, collected, .. }, _) => {
                 let (seen, collected) =
                     (self.show_set("seen", &seen), self.show_set("collected", &collected));
                 format!("meet{seen}{collected}")
@@ -461,12 +465,13 @@ impl Play {
                 format!("ask-held {}", dots.join(" "))
             }
             Message::ResyncVerdicts(ResyncVerdicts { fates, .. }) => format!("judged {fates:?}"),
-            Message::Data(_) => unreachable!("it was unwrapped"),
+            Message::Data(_) | Message::TestifiedData(_, _) => unreachable!("it was unwrapped"),
             Message::SyncOpen(_) => "sync-open".into(),
             Message::SyncEqual(_) => "sync-same".into(),
             Message::Sync(sync) => format!("sync-message {}", self.origins.show_entries(&sync.entries)),
             Message::ReadRequest(_) => "read-ask".into(),
-            Message::ReadReply(ReadReply { entries, .. }) => {
+            Message::ReadReply(ReadReply { entries, .. })
+            | Message::NoCopyReply(ReadReply { entries, .. }) => {
                 format!("read-tell {}", self.origins.show_entries(&entries))
             }
             Message::Repair(Repair { entries }) => format!("repair {}", self.origins.show_entries(&entries)),

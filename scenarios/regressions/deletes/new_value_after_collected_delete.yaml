@@ -2,7 +2,7 @@ about: >
   Node c is cut off, deletes three keys of different policies and writes them again. It dies and is removed. The others
   delete keys that share a GC watermark with these three, and collect the tombstones. When c returns, its new values
   are older than these watermarks. But the others still hold the values from before c's deletes, so they have collected
-  no later delete. The new values stay, even without evidence, which keeps no evidence of single keys.
+  no later delete. The new values stay, even if those deletes have left no evidence.
 name: new_value_after_collected_delete
 seed: 1
 

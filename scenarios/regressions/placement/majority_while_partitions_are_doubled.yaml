@@ -15,3 +15,4 @@ timeline:
   - 2.1s restart a
   - 2.1s put a k2 v2 ack=majority
   - 5.1s get b k2 read=majority
+  - 7s wait

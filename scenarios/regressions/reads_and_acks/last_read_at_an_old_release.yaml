@@ -14,7 +14,9 @@ timeline:
   - 12s upgrade h
   - 20s crash h
   - 21s wipe h
+  - 25s isolate h
   - 25s restart h
+  - 30s heal
   - 60s expect event h level-lowered is found
   - 60s expect count h k/ is 5
   - 61s put s x y

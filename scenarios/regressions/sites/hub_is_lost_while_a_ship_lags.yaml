@@ -6,6 +6,7 @@ cluster: { nodes: hub shop ship }
 sites: { links: [shop ship -> hub rtt=50ms] }
 
 timeline:
+  - 0s configure hub seed_nodes ""
   - 0s downgrade hub
   - 0s downgrade ship
   - 70s put shop price 12 ack=3 expect 200
@@ -13,7 +14,10 @@ timeline:
   - 74s upgrade hub
   - 90s crash hub
   - 90s wipe hub
+  - 91s isolate hub
   - 91s restart hub
+  - 120s heal
+  - 120s isolate ship
   - 200s get hub price is 12
   - 200s expect event hub level-lowered is found
   - 201s heal

@@ -126,10 +126,15 @@ pub(crate) fn judge_origins(disk: &Dump, bounds: &Bounds) -> Option<Finding> {
 /// Checks the size of the entries in a message: several entries must stay within the limit together, but a single
 /// entry may exceed it.
 pub fn judge_message(message: &Message, bounds: &Bounds) -> Option<Finding> {
-    let message = if let Message::Data(Data { data, .. }) = message { data } else { message };
+    let message =
+        if let Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) = message {
+            data
+        } else {
+            message
+        };
     let entries: &[Entry] = match message {
         Message::Sync(sync) => &sync.entries,
-        Message::ReadReply(reply) => &reply.entries,
+        Message::ReadReply(reply) | Message::NoCopyReply(reply) => &reply.entries,
         Message::Repair(repair) => &repair.entries,
         _ => return None,
     };

@@ -35,7 +35,6 @@ pub mod histories;
 pub mod siblings;
 pub mod counters;
 pub(crate) mod cells;
-pub mod majority;
 pub(crate) mod orphans;
 
 pub(crate) mod census;

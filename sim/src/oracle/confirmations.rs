@@ -29,9 +29,13 @@ impl HandoffAnswers {
     /// A node sends a message.
     pub fn sent(&mut self, from: &str, message: &Message) {
         match message {
-            Message::Handshake(told) if told.question == 0 => {}
-            Message::Handshake(told) if told.answer => self.asked(from, told.question),
-            Message::Handshake(told) => self.answered(from, told.question),
+            Message::Handshake(told) | Message::LeveledHandshake(told, _) if told.question == 0 => {}
+            Message::Handshake(told) | Message::LeveledHandshake(told, _) if told.answer => {
+                self.asked(from, told.question)
+            }
+            Message::Handshake(told) | Message::LeveledHandshake(told, _) => {
+                self.answered(from, told.question)
+            }
             _ => {}
         }
     }

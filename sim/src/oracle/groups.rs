@@ -6,8 +6,7 @@
 //!
 //! A forwarded request is judged at the node that carries it out, and its client must get that node's reply.
 //! Both copies of a duplicated one reach the same process, because a connection ends with its process. The
-//! checks of failure detection concern the whole cluster. `MAJ` ends once nodes run with different
-//! partitions. When the faults end, nodes with earlier rules are restarted, and members that will not return
+//! checks of failure detection concern the whole cluster. When the faults end, nodes with earlier rules are restarted, and members that will not return
 //! are removed.
 
 use std::borrow::Cow;
@@ -47,10 +46,6 @@ pub(crate) struct Groups {
     strangers: BTreeSet<String>,
     /// The group of the corrupted record, until [`Groups::disk_replaced`] follows.
     corrupted: Option<usize>,
-    /// The nodes that have founded a cluster.
-    founders: BTreeSet<String>,
-    /// The members that each node has met.
-    meetings: BTreeMap<String, BTreeSet<String>>,
     pub(super) forwarding: Forwarding,
     /// Number of replicas that were dropped.
     drops: u64,
@@ -112,8 +107,6 @@ impl Groups {
             were_rules_mixed: false,
             strangers: BTreeSet::new(),
             corrupted: None,
-            founders: BTreeSet::new(),
-            meetings: BTreeMap::new(),
             forwarding: Forwarding::default(),
             drops: 0,
             removals: 0,
@@ -125,13 +118,6 @@ impl Groups {
         self.groups.len() > 1
     }
 
-    /// Sets the number of nodes that form each replica group under the first rules of the run.
-    pub fn set_sizes(&mut self, rules: &Placement, size_of: impl Fn(PartitionId) -> usize) {
-        for (group, home) in self.groups.iter_mut().zip(&self.homes[&rules.digest()]) {
-            group.oracle.set_size(size_of(*home));
-        }
-    }
-
     /// A node starts with these rules. With `has_past`, its disk is from before all rules.
     pub fn started(&mut self, node: &str, rules: &Placement, has_past: bool) {
         let digest = rules.digest();
@@ -140,10 +126,6 @@ impl Groups {
         for (group, home) in self.groups.iter_mut().zip(&self.homes[&digest]) {
             if has_past || *home == PartitionId::UNPLACED {
                 group.holders.insert(node.to_owned());
-            }
-            // Nodes with different partitions count majorities on their own.
-            if self.were_rules_mixed {
-                group.oracle.majorities.end();
             }
         }
     }
@@ -295,16 +277,6 @@ impl Groups {
             // All replicas of the node share that disk.
             self.oracles().for_each(|oracle| oracle.histories.disk_filled());
         }
-        if event.name == "quorum-founded" && replica == PartitionId::UNPLACED {
-            self.founders.insert(node.to_owned());
-            if self.founders.len() > 1 {
-                // Each of two clusters has its own majorities, also in a partition that only one has founded yet.
-                self.oracles().for_each(|oracle| oracle.majorities.divide());
-            }
-        }
-        if event.name == "member-joined" && replica == PartitionId::UNPLACED {
-            self.note_meeting(node, event.text.split(' ').next().unwrap_or_default());
-        }
         if event.name == "forgotten-returned" {
             // That member may bring writes of any partition.
             self.oracles().for_each(|oracle| oracle.facts.is_return_unsettled = true);
@@ -313,22 +285,6 @@ impl Groups {
             group.confirmations.logged(node, event);
             group.oracle.logged(at, node, event);
         });
-    }
-
-    /// Clusters that were founded separately are one as soon as each of their nodes knows all others.
-    fn note_meeting(&mut self, node: &str, member: &str) {
-        self.meetings.entry(node.to_owned()).or_default().insert(member.to_owned());
-        let all = BTreeSet::from_iter(self.founders.iter().chain(self.meetings.values().flatten()));
-        let knows_all = |node: &&String| {
-            self.meetings
-                .get(*node)
-                .is_some_and(|known| all.iter().all(|it| it == node || known.contains(*it)))
-        };
-        if all.iter().all(knows_all) {
-            for (number, group) in self.groups.iter_mut().enumerate() {
-                group.oracle.majorities.reunite(number == 0);
-            }
-        }
     }
 
     /// The disks begin with GC watermarks up to this time. Writes must be later, whatever their node's clock shows.
@@ -364,7 +320,7 @@ impl Groups {
 
     /// A node left its cluster. It has handed off its partitions before, so all promises about them stay.
     pub fn left(&mut self, node: &str) {
-        self.each_in(node, PartitionId::UNPLACED, |group| group.oracle.left());
+        self.each_in(node, PartitionId::UNPLACED, |group| group.oracle.departed());
     }
 
     /// See [`Oracle::restarted`].

@@ -35,17 +35,12 @@ impl Oracle {
         for (other, records) in others {
             self.dumped(at, other, records);
         }
-        match self.corrupted_record {
-            Some((_, number)) => {
-                let key = &self.facts.key(number).key;
-                self.majorities.record_corrupted(key);
-                // The dots of the corrupt record are still in `seen`.
-                if !others.iter().any(|(_, disk)| disk.contains_key(key) && disk.seen.includes(&records.seen))
-                {
-                    self.facts.lost_with_record.insert(number);
-                }
+        if let Some((_, number)) = self.corrupted_record {
+            let key = &self.facts.key(number).key;
+            // The dots of the corrupt record are still in `seen`.
+            if !others.iter().any(|(_, disk)| disk.contains_key(key) && disk.seen.includes(&records.seen)) {
+                self.facts.lost_with_record.insert(number);
             }
-            None => self.majorities.end(),
         }
         self.histories.forget(node);
         self.siblings.forget(node);

@@ -42,11 +42,6 @@ impl Oracle {
             self.tally.add_many(CountedEvent::ReadOfSiblings, usize::from(live.len() > 1));
         }
         let Some(mut client_op) = self.ops.remove(&op) else { return };
-        if client_op.state == OpState::Open {
-            let sighting = Sighting { at, node: client_op.node, site: Site::Reply };
-            let finding = self.majorities.answered(op.0, reply);
-            self.report_findings(sighting, finding);
-        }
         match client_op.state {
             OpState::Open => {
                 client_op.state = OpState::Answered;

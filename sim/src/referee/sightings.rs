@@ -35,7 +35,9 @@ impl Sightings {
             let (kind, entries) = match inner {
                 Message::Push(push) => ("push", &push.entries),
                 Message::Step(step) => ("step of a transfer", &step.entries),
-                Message::ReadReply(reply) => ("reply to a read", &reply.entries),
+                Message::ReadReply(reply) | Message::NoCopyReply(reply) => {
+                    ("reply to a read", &reply.entries)
+                }
                 Message::Repair(repair) => ("repair after a read", &repair.entries),
                 Message::Sync(sync) => ("sync session", &sync.entries),
                 _ => continue,
@@ -83,7 +85,7 @@ fn unpacked(message: &Message) -> Vec<&Message> {
     match message {
         Message::Bundle(all) => all.iter().flat_map(unpacked).collect(),
         Message::Partition(inner) => unpacked(&inner.message),
-        Message::Data(inner) => unpacked(&inner.data),
+        Message::Data(inner) | Message::TestifiedData(inner, _) => unpacked(&inner.data),
         _ => vec![message],
     }
 }

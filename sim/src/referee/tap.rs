@@ -330,7 +330,9 @@ impl TurnTap {
             Message::Partition(inner) => {
                 self.sent(referee, disk, inner.partition, &inner.message, is_unnoticed)
             }
-            Message::Data(inner) => self.sent(referee, disk, replica, &inner.data, is_unnoticed),
+            Message::Data(inner) | Message::TestifiedData(inner, _) => {
+                self.sent(referee, disk, replica, &inner.data, is_unnoticed)
+            }
             Message::StepEnd(StepEnd { seen: Some(seen), .. }) if !seen.is_empty() => {
                 let cuts = || rows::dot_set(&PartitionReader::new(disk, replica), Table::Collected);
                 referee.vouched(self.node, replica, seen, is_unnoticed, |dot| {
@@ -383,8 +385,10 @@ fn read_message(
     match message {
         Message::Bundle(all) => all.iter().filter(|one| !read_message(replica, one, handshakes)).count() == 0,
         Message::Partition(inner) => read_message(inner.partition, &inner.message, handshakes),
-        Message::Data(inner) => read_message(replica, &inner.data, handshakes),
-        Message::Handshake(handshake) => {
+        Message::Data(inner) | Message::TestifiedData(inner, _) => {
+            read_message(replica, &inner.data, handshakes)
+        }
+        Message::Handshake(handshake) | Message::LeveledHandshake(handshake, _) => {
             handshakes.push((replica, handshake.seen.told().clone()));
             false
         }
@@ -405,7 +409,7 @@ fn asks_for_rows(message: &Message) -> bool {
     match message {
         Message::Bundle(all) => all.iter().any(asks_for_rows),
         Message::Partition(inner) => asks_for_rows(&inner.message),
-        Message::Data(inner) => asks_for_rows(&inner.data),
+        Message::Data(inner) | Message::TestifiedData(inner, _) => asks_for_rows(&inner.data),
         _ => matches!(message, Message::ForwardedRequest(_) | Message::ReadRequest(_)),
     }
 }

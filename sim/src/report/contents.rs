@@ -11,12 +11,13 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         Message::Push(Push { entries })
         | Message::Step(StepPart { entries, .. })
         | Message::ReadReply(ReadReply { entries, .. })
+        | Message::NoCopyReply(ReadReply { entries, .. })
         | Message::Repair(Repair { entries }) => entries.iter().map(|entry| &entry.key).collect(),
         Message::Sync(message) => message.entries.iter().map(|entry| &entry.key).collect(),
         Message::VoteRequest(VoteRequest { key, .. }) | Message::ReadRequest(ReadRequest { key, .. }) => {
             vec![key]
         }
-        Message::Data(Data { data, .. }) => keys(data),
+        Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => keys(data),
         Message::Partition(message) => keys(&message.message),
         Message::Bundle(messages) => messages.iter().flat_map(keys).collect(),
         Message::MemberTable(_)
@@ -53,6 +54,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Claim(_)
         | Message::Checkup(_)
         | Message::Handshake(_)
+        | Message::LeveledHandshake(_, _)
         | Message::DotsRequest(_)
         | Message::Dots(_)
         | Message::Gossip(_)

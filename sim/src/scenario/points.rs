@@ -87,7 +87,7 @@ impl fmt::Display for Point {
 /// The name of the point that a node reaches when it sends this message, if there is one.
 fn name_of(message: &Message) -> Option<&'static str> {
     match message {
-        Message::Data(message) => name_of(&message.data),
+        Message::Data(message) | Message::TestifiedData(message, _) => name_of(&message.data),
         Message::Partition(message) => name_of(&message.message),
         Message::ForwardedRequest(_) => Some("forwarded-request"),
         Message::ForwardedReply(_) => Some("forwarded-reply"),
@@ -101,7 +101,7 @@ fn name_of(message: &Message) -> Option<&'static str> {
         Message::MemberTable(_) => Some("member-table"),
         Message::Gossip(_) => Some("gossip"),
         Message::ProbeRequest(_) => Some("probe-request"),
-        Message::Handshake(_) => Some("handshake"),
+        Message::Handshake(_) | Message::LeveledHandshake(_, _) => Some("handshake"),
         Message::SyncOpen(_) => Some("sync-open"),
         Message::Sync(_) => Some("sync-message"),
         Message::Repair(_) => Some("repair"),

@@ -9,7 +9,7 @@ use crate::storage::{Batch, Storage, StorageError, rows};
 impl<S: Storage> Node<S> {
     /// The cluster level that this node has stored. It sends and writes nothing that needs a higher one.
     pub fn cluster_level(&self) -> ClusterLevel {
-        self.handshakes.level()
+        self.cx.out.level
     }
 
     /// Brings a partition's replica to the level of the node which holds it.
@@ -19,7 +19,7 @@ impl<S: Storage> Node<S> {
         level: ClusterLevel,
     ) -> Result<(), StorageError> {
         self.cx.now = now;
-        self.handshakes.raise_level(&mut self.cx, level);
+        self.speak_level(level);
         self.testify();
         self.follow_handshakes()
     }
@@ -31,9 +31,9 @@ impl<S: Storage> Node<S> {
     }
 
     /// Follows a member whose handshake shows a higher level, so that data need not wait for gossip.
-    pub(in crate::node) fn follow_level_in(&mut self, digest: u64) -> Result<(), StorageError> {
+    pub(in crate::node) fn follow_level_of_peer(&mut self, level: u16) -> Result<(), StorageError> {
         let is_next = |level: &ClusterLevel| self.cx.membership.may_follow_to(level.number());
-        self.handshakes.level_in(digest).filter(is_next).map_or(Ok(()), |level| self.raise_level(level))
+        ClusterLevel::new(level).filter(is_next).map_or(Ok(()), |level| self.raise_level(level))
     }
 
     /// A replica of a partition has data, so the level of this node must not fall any more.
@@ -79,8 +79,14 @@ impl<S: Storage> Node<S> {
         rows::put_identity_in(&mut batch, &self.gossip.saved, self.gossip.format);
         self.cx.store.apply(batch)?;
         self.cx.membership.announce_level(self.cx.now, level);
-        self.handshakes.raise_level(&mut self.cx, level);
+        self.speak_level(level);
         Ok(())
+    }
+
+    /// Data flows only between nodes of one level, so this ends all handshakes and opens new ones.
+    fn speak_level(&mut self, level: ClusterLevel) {
+        self.cx.out.level = level;
+        self.handshakes.renew(&mut self.cx);
     }
 
     fn raise_level(&mut self, level: ClusterLevel) -> Result<(), StorageError> {

@@ -151,7 +151,7 @@ impl<S: Storage> Node<S> {
             (true, false) => Completeness::Empty,
             (true, true) => Completeness::Complete,
         };
-        self.cx.out.testimony = Testimony { state, is_outside, is_damaged }.bits();
+        self.cx.out.testimony = Testimony { state, is_outside, is_damaged };
     }
 
     /// A peer has versions that this replica lacks.

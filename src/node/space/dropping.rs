@@ -154,7 +154,7 @@ impl<S: Storage> Node<S> {
     ) -> Result<(), StorageError> {
         let (joined, cx) = (self.cx.membership.me().joined, &mut self.cx);
         let mut marker = cx.replica.expired_at(reached, &mut cx.rng, key, seen, joined);
-        if self.handshakes.level().has(Feature::Successions) {
+        if cx.out.level.has(Feature::Successions) {
             marker.version = siblings::with_succession(seen, &siblings::Saw::Nothing, marker.version);
         }
         self.replication.push(cx.replica.replace_row(&mut cx.store, marker, stored)?);

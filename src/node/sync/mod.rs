@@ -112,7 +112,8 @@ impl<S: Storage> Node<S> {
             Message::SyncEqual(equal) => sessions.on_sync_equal(cx.now, from, &equal, &mut cx.out),
             Message::Sync(message) => sessions.on_sync(cx, from, *message)?,
             Message::ReadRequest(request) => self.on_read_request(from, request)?,
-            Message::ReadReply(reply) => self.on_read_reply(from, quorum, told, &reply)?,
+            Message::ReadReply(reply) => self.on_read_reply(from, quorum, told, &reply, true)?,
+            Message::NoCopyReply(reply) => self.on_read_reply(from, quorum, told, &reply, false)?,
             Message::Repair(repair) => drop(peer_rows::take(cx, RowRoute::Read, &repair.entries)?),
             _ => unreachable!("the table of kinds gives other messages to other parts"),
         }

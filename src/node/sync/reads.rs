@@ -49,13 +49,11 @@ impl<S: Storage> Node<S> {
         let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
         let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
         ahead.truncate(ahead.len() - entries.len());
-        let mut reply = ReadReply { poll, entries, ahead };
+        let reply = ReadReply { poll, entries, ahead };
         let is_damaged = !record.is_sound() || self.cx.replica.damaged().contains_key(&key);
         // The key of a collection must not seem absent.
-        if self.collection_sight(&key, &record)? != CollectionSight::Absent || is_damaged {
-            reply.mark_as_no_copy();
-        }
-        self.cx.out.send(from, Message::ReadReply(reply));
+        let is_copy = self.collection_sight(&key, &record)? == CollectionSight::Absent && !is_damaged;
+        self.cx.out.send(from, if is_copy { Message::ReadReply(reply) } else { Message::NoCopyReply(reply) });
         Ok(())
     }
 
@@ -66,6 +64,7 @@ impl<S: Storage> Node<S> {
         quorum: u64,
         told: Testimony,
         reply: &ReadReply,
+        is_copy: bool,
     ) -> Result<(), StorageError> {
         let Some(key) = self.sync.reads.key_of(reply.poll, from).cloned() else { return Ok(()) };
         if reply.entries.iter().any(|entry| entry.key != key) {
@@ -77,16 +76,15 @@ impl<S: Storage> Node<S> {
         let is_here = |dot| {
             self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
         };
-        if !reply.sent_ahead().all(is_here) {
+        if !reply.ahead.iter().copied().all(is_here) {
             // A part of the reply was lost, so this peer counts as silent.
             self.cx.out.count("read_replies_incomplete", 1);
             return Ok(());
         }
-        let is_sound = reply.is_copy();
-        self.on_search_answer(&key, from, is_sound);
+        self.on_search_answer(&key, from, is_copy);
         self.search_lost()?;
         // A damaged row is no copy.
-        if is_sound
+        if is_copy
             && record.is_sound()
             && !self.cx.replica.damaged().contains_key(&key)
             && let Some(id) =
@@ -95,8 +93,7 @@ impl<S: Storage> Node<S> {
         {
             self.cx.out.reply(id, self.read(&key, &record));
         }
-        let answer =
-            RowAnswer { is_copy: is_sound, vouches: is_sound && told.vouches(), ..RowAnswer::default() };
+        let answer = RowAnswer { is_copy, vouches: is_copy && told.vouches(), ..RowAnswer::default() };
         self.on_fetched(reply.poll, from, answer)
     }
 }

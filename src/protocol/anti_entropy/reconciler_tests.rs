@@ -268,7 +268,10 @@ fn equal_stores_cost_one_small_message_each_way_and_no_reads() {
         Message::SyncOpen(SyncOpen { session: 1, fingerprint: first, scope: None }),
         Message::SyncEqual(SyncEqual { session: 1 }),
     ] {
-        let message = Message::Data(Data { handshake: u64::MAX, quorum: 0, data: Box::new(data) });
+        let message = Message::TestifiedData(
+            Data { handshake: u64::MAX, quorum: 0, data: Box::new(data) },
+            Default::default(),
+        );
         let bytes: usize = codec::encode(&message, 1).unwrap().iter().map(Bytes::len).sum();
         assert!(bytes <= 64, "{bytes} bytes");
     }

@@ -18,7 +18,6 @@
 //! sender has collected.
 
 mod clocks;
-mod level;
 mod progress;
 mod queries;
 mod reference;
@@ -46,9 +45,8 @@ pub const STALE_PATIENCE: Duration = Duration::from_millis(100);
 #[derive(Debug)]
 pub struct Handshakes {
     timing: Timing,
-    /// Digest of this node's policies and of `level`.
+    /// Digest of this node's policies.
     policies: u64,
-    level: ClusterLevel,
     run: u64,
     handshake_id: u64,
     draws: u32,
@@ -103,6 +101,8 @@ struct PeerState {
     handshake_id: u64,
     membership_digest: u64,
     policies: u64,
+    /// The cluster level that it has stored. The member table may be out of date.
+    level: u16,
     /// The peer's latest state. `None` if it was incomplete.
     report: Option<StateReport>,
     /// Dots that the peer is known to have seen in its current run. The set may be incomplete.
@@ -135,8 +135,7 @@ impl Handshakes {
     pub fn new(timing: Timing, policies: u64, rng: &mut impl Rng) -> Handshakes {
         Handshakes {
             timing,
-            policies: Handshakes::digest_of(policies, ClusterLevel::OLDEST),
-            level: ClusterLevel::OLDEST,
+            policies,
             run: rng.next_u64(),
             handshake_id: rng.next_u64(),
             draws: 0,
@@ -150,6 +149,11 @@ impl Handshakes {
             saved: BTreeMap::new(),
             has_news: false,
         }
+    }
+
+    /// The digest of this node's policies.
+    pub(crate) fn policies(&self) -> u64 {
+        self.policies
     }
 
     /// Replaces the timer settings.
@@ -182,7 +186,13 @@ impl Handshakes {
     }
 
     /// Handles the state that a peer sent.
-    pub fn on_handshake(&mut self, cx: &mut Context<impl Storage>, from: &NodeId, told: Handshake) {
+    pub fn on_handshake(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        from: &NodeId,
+        told: Handshake,
+        level: u16,
+    ) {
         let handshake = self.by_peer.entry(from.clone()).or_default();
         let before = handshake.theirs.take();
         // A higher boot count may be from a disk that is lost. Only the member table makes the peer exceed it.
@@ -240,6 +250,7 @@ impl Handshakes {
             handshake_id,
             membership_digest,
             policies,
+            level,
             report,
             covered,
             is_covered_whole,
@@ -250,7 +261,7 @@ impl Handshakes {
         self.has_news = true;
         if is_new {
             handshake.asking = None;
-            if !self.has_policies_in(policies) {
+            if policies != self.policies {
                 let text =
                     format!("{from} has other policies or placement rules, so no data is replicated with it");
                 cx.out.event(Level::Warn, "policies-differ", text);
@@ -501,7 +512,7 @@ impl Handshakes {
 
     fn tell_with(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, answer: bool, question: u64) {
         let open = cx.membership.open_origins();
-        let message = Message::Handshake(Handshake {
+        let told = Handshake {
             boot_count: cx.membership.me().boot_count,
             run: self.run,
             draws: self.draws,
@@ -519,8 +530,8 @@ impl Handshakes {
             answer,
             question,
             owners: self.owners,
-        });
-        cx.out.send(peer, message);
+        };
+        cx.out.send(peer, Message::LeveledHandshake(told, cx.out.level.number()));
         let handshake = self.by_peer.entry(peer.clone()).or_default();
         handshake.told = Some(cx.now.mono);
         if handshake.number.is_none() {
@@ -565,7 +576,7 @@ impl Handshakes {
         let number = handshake.theirs.as_ref().filter(|_| !is_suspended).and_then(|theirs| {
             let collected = theirs.collected.as_ref()?;
             let (seen, mine) = (cx.replica.seen(), cx.replica.collected());
-            let stands = theirs.policies == policies
+            let stands = theirs.works_with(policies, cx.out.level)
                 && theirs.is_covered_whole
                 && accounts_for_cut(seen, mine, collected)
                 && accounts_for_cut(&theirs.covered, collected, mine);
@@ -606,6 +617,11 @@ impl Handshakes {
 }
 
 impl PeerState {
+    /// Whether the peer has these policies and this level, so that both nodes read the same data alike.
+    fn works_with(&self, policies: u64, level: ClusterLevel) -> bool {
+        self.policies == policies && self.level == level.number()
+    }
+
     /// Whether the peer allows these origins to be retired: it has seen or resynced the same dots, and no longer
     /// writes under them. It will not write under them again, because its next origin has a later generation than all
     /// that it has seen.

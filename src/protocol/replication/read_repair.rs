@@ -206,7 +206,8 @@ impl Reads {
     ) -> Option<RequestId> {
         let read = self.get_mut(reply.poll).filter(|read| read.peers.awaits(from))?;
         let RowPurpose::Read { id: mut waiting, needed, ends_at } = read.purpose else { return None };
-        let held = reply.entries.iter().map(|entry| entry.version.dot).chain(reply.sent_ahead()).collect();
+        let held =
+            reply.entries.iter().map(|entry| entry.version.dot).chain(reply.ahead.iter().copied()).collect();
         read.peers.on_answer(from, RowAnswer { held, quorum, ..RowAnswer::default() });
         let here: BTreeSet<Dot> = row.iter().map(|entry| entry.version.dot).collect();
         for (peer, RowAnswer { held, .. }) in &mut read.peers.answers {

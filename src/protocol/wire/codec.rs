@@ -355,8 +355,8 @@ fn open(frame: Bytes) -> Result<(u8, u8, Bytes), WireError> {
 }
 
 /// The encoded variant numbers of the messages that contain another one, and the position of that one.
-const DATA_VARIANT: (u32, usize) = (14, 20);
-const PARTITION_VARIANT: (u32, usize) = (28, 12);
+const DATA_VARIANTS: (&[u32], usize) = (&[14, 50], 20);
+const PARTITION_VARIANTS: (&[u32], usize) = (&[28], 12);
 
 /// Whether a message contains others in a way that no node sends. Unbounded nesting would overflow the stack.
 fn is_nested(payload: &[u8]) -> bool {
@@ -365,13 +365,14 @@ fn is_nested(payload: &[u8]) -> bool {
         Some(u32::from_le_bytes(bytes.try_into().expect("four bytes")))
     };
     let mut at = 0;
-    for (outer, inner_at) in [PARTITION_VARIANT, DATA_VARIANT] {
-        if variant(at) == Some(outer) {
+    let is_one_of = |variants: &[u32], at| variant(at).is_some_and(|found| variants.contains(&found));
+    for (outer, inner_at) in [PARTITION_VARIANTS, DATA_VARIANTS] {
+        if is_one_of(outer, at) {
             at += inner_at;
         }
     }
-    let containers = [PARTITION_VARIANT.0, DATA_VARIANT.0, u32::from_le_bytes(BUNDLE_TAG)];
-    at > 0 && variant(at).is_some_and(|inner| containers.contains(&inner))
+    let containers = [PARTITION_VARIANTS.0, DATA_VARIANTS.0, &[u32::from_le_bytes(BUNDLE_TAG)]];
+    at > 0 && containers.iter().any(|variants| is_one_of(variants, at))
 }
 
 /// Decodes the message at the start of `rest`, and moves behind it.

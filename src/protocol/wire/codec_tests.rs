@@ -15,6 +15,7 @@ use crate::model::{
 };
 use crate::model::{Causality, Counter, DotSet, LogPosition, Part, PartId};
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
     Data, Dots, DotsRequest, Durable, Evidence, EvidenceRequest, ForwardedReply, ForwardedRequest,
@@ -641,27 +642,50 @@ fn the_messages_about_partitions_keep_their_bytes() {
 
 #[test]
 fn nested_data_messages_are_rejected_before_decoding() {
-    let inner = Message::Data(Data {
-        handshake: 1,
-        quorum: 0,
-        data: Box::new(Message::SyncEqual(SyncEqual { session: 4 })),
-    });
-    let nested = Message::Data(Data { handshake: 1, quorum: 0, data: Box::new(inner.clone()) });
     let read = |message: &Message| open_alone(encode(message, 1).unwrap().remove(0));
     let in_partition = |message| {
         Message::Partition(PartitionMessage { partition: PartitionId(7), message: Box::new(message) })
     };
-    assert_eq!(read(&in_partition(inner.clone())), Ok(Some(in_partition(inner.clone()))));
-    for nested in [
-        in_partition(nested.clone()),
-        in_partition(in_partition(inner.clone())),
-        Message::Data(Data { handshake: 1, quorum: 0, data: Box::new(in_partition(inner.clone())) }),
-    ] {
-        assert!(matches!(read(&nested), Err(WireError::Payload(_))));
+    let forms: [fn(Message) -> Message; 2] = [
+        |message| Message::Data(Data { handshake: 1, quorum: 0, data: Box::new(message) }),
+        |message| {
+            Message::TestifiedData(
+                Data { handshake: 1, quorum: 0, data: Box::new(message) },
+                Testimony::default(),
+            )
+        },
+    ];
+    for (outer, wrap) in itertools::iproduct!(forms, forms) {
+        let inner = wrap(Message::SyncEqual(SyncEqual { session: 4 }));
+        for sound in [inner.clone(), in_partition(inner.clone())] {
+            assert_eq!(read(&sound), Ok(Some(sound)));
+        }
+        for nested in [
+            outer(inner.clone()),
+            in_partition(outer(inner.clone())),
+            in_partition(in_partition(inner.clone())),
+            outer(in_partition(inner)),
+        ] {
+            assert!(matches!(read(&nested), Err(WireError::Payload(_))));
+        }
     }
+}
 
-    assert_eq!(read(&inner), Ok(Some(inner.clone())));
-    assert!(matches!(read(&nested), Err(WireError::Payload(_))));
+#[test]
+fn the_fields_of_level_11_follow_the_bytes_of_level_10() {
+    let testimony = Testimony::try_from(6).unwrap();
+    let mut compared = 0;
+    for message in golden() {
+        let (tag, with_fields, fields): (u32, _, &[u8]) = match message.clone() {
+            Message::Handshake(told) => (49, Message::LeveledHandshake(told, 11), &[11, 0]),
+            Message::Data(data) => (50, Message::TestifiedData(data, testimony), &[6]),
+            Message::ReadReply(reply) => (51, Message::NoCopyReply(reply), &[]),
+            _ => continue,
+        };
+        assert_eq!(payload(&with_fields), [&tag.to_le_bytes(), &payload(&message)[4..], fields].concat());
+        compared += 1;
+    }
+    assert_eq!(compared, 3);
 }
 
 /// These bytes define the wire format. A change here requires a new protocol version.

@@ -66,7 +66,7 @@ macro_rules! kinds {
             pub(crate) fn own_kind(&self) -> Option<&'static MessageKind> {
                 match self {
                     $($(Message::$variant { .. })|+ => MessageKind::of_byte($byte),)+
-                    Message::Data(_) | Message::Partition(_) | Message::Bundle(_) => None,
+                    Message::Data(_) | Message::TestifiedData(..) | Message::Partition(_) | Message::Bundle(_) => None,
                 }
             }
         }
@@ -86,14 +86,14 @@ kinds! {
      9 "refuse"                 Refuse               => Gossip      Membership Anybody   false;
     10 "vote-request"           VoteRequest          => Conflicts   Control    Members   false;
     11 "vote-reply"             VoteReply | ValueVote => Conflicts  Control    Members   false;
-    12 "handshake"              Handshake            => Deletes     Control    Members   false;
+    12 "handshake"              Handshake | LeveledHandshake => Deletes     Control    Members   false;
     13 "dots-request"           DotsRequest          => Deletes     Control    Members   false;
     14 "dots"                   Dots                 => Deletes     Control    Members   false;
     15 "sync-open"              SyncOpen             => Sync        Control    Handshake true;
     16 "sync-equal"             SyncEqual            => Sync        Control    Handshake true;
     17 "sync-message"           Sync                 => Sync        Data       Handshake true;
     18 "read-request"           ReadRequest          => Sync        Control    Handshake false;
-    19 "read-reply"             ReadReply            => Sync        AfterData  Handshake true;
+    19 "read-reply"             ReadReply | NoCopyReply => Sync     AfterData  Handshake true;
     20 "repair"                 Repair               => Sync        Data       Handshake true;
     21 "gossip"                 Gossip               => Gossip      Membership Anybody   false;
     22 "probe-request"          ProbeRequest         => Gossip      Membership Anybody   false;
@@ -130,6 +130,7 @@ impl MessageKind {
     pub fn of_frame_for(message: &Message) -> Option<&'static MessageKind> {
         match message {
             Message::Data(Data { data: inner, .. })
+            | Message::TestifiedData(Data { data: inner, .. }, _)
             | Message::Partition(PartitionMessage { message: inner, .. }) => MessageKind::of_frame_for(inner),
             Message::Bundle(all) => {
                 all.iter().filter_map(MessageKind::of_frame_for).min_by_key(|it| !it.is_data())
@@ -145,7 +146,7 @@ impl MessageKind {
 }
 
 impl Message {
-    /// Whether this message must be wrapped in [`Message::Data`].
+    /// Whether this message must be wrapped in [`Message::TestifiedData`].
     pub fn needs_handshake(&self) -> bool {
         self.senders() == AcceptedSenders::Handshake
     }

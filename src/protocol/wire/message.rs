@@ -15,6 +15,7 @@ use crate::model::{
     RowDamage, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 
 /// One message from one node to another. The order of the variants is part of the wire format.
@@ -42,13 +43,13 @@ pub enum Message {
     VoteRequest(VoteRequest),
     /// The reply to a vote request.
     VoteReply(VoteReply),
-    /// Opens a handshake, or announces a new handshake id.
+    /// The form of [`Message::LeveledHandshake`] at cluster level 10.
     Handshake(Handshake),
     /// Asks for the ranges of one of the receiver's dot sets that differ from the sender's.
     DotsRequest(DotsRequest),
     /// The reply to a request for dots.
     Dots(Dots),
-    /// A message that is only valid within the handshake it was sent in.
+    /// The form of [`Message::TestifiedData`] at cluster level 10.
     Data(Data),
     /// Opens a sync session.
     SyncOpen(SyncOpen),
@@ -118,6 +119,12 @@ pub enum Message {
     Checkup(Box<CheckupNote>),
     /// Takes the place of [`Message::VoteReply`] for a member that has a value, from cluster level 11 on.
     ValueVote(VoteReply, ValueDigest),
+    /// Opens a handshake, or announces a new handshake id. The number is the cluster level that the sender has stored.
+    LeveledHandshake(Handshake, u16),
+    /// A message that is only valid within the handshake it was sent in, and the state of the sender's replica.
+    TestifiedData(Data, Testimony),
+    /// The reply to a read request if the sender's row is damaged, or hidden by a collection. It counts as no copy.
+    NoCopyReply(ReadReply),
 }
 
 /// A hash of the bytes and the media type of a value.
@@ -396,7 +403,7 @@ pub struct Dots {
 /// A message that is only valid within the handshake it was sent in.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Data {
-    /// Sum of the handshake ids of both nodes. The state of the sender's replica flips its top bits.
+    /// Sum of the handshake ids of both nodes.
     pub handshake: u64,
     /// Digest of the quorum as the sender knows it.
     pub quorum: u64,
@@ -487,8 +494,7 @@ pub struct ReadReply {
     pub poll: u64,
     /// The versions of the key; empty if there are none.
     pub entries: Vec<Entry>,
-    /// Further versions of the key. They did not fit, and were sent ahead as repairs. A dot that no node issues
-    /// says that the sender's record is damaged.
+    /// Further versions of the key. They did not fit, and were sent ahead as repairs.
     pub ahead: Vec<Dot>,
 }
 
@@ -632,19 +638,4 @@ pub struct Scope {
     pub prefix: Bytes,
     /// Only count the differences.
     pub dry_run: bool,
-}
-
-impl ReadReply {
-    /// Marks the row as damaged, or as hidden by a collection. Every release takes such a reply for incomplete.
-    pub(crate) fn mark_as_no_copy(&mut self) {
-        self.ahead.push(Dot::NEVER);
-    }
-
-    pub(crate) fn is_copy(&self) -> bool {
-        !self.ahead.contains(&Dot::NEVER)
-    }
-
-    pub(crate) fn sent_ahead(&self) -> impl Iterator<Item = Dot> {
-        self.ahead.iter().copied().filter(|dot| *dot != Dot::NEVER)
-    }
 }

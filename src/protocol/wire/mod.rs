@@ -4,3 +4,4 @@ pub mod codec;
 mod compression;
 pub(crate) mod kinds;
 pub mod message;
+pub(crate) mod tenth_level;

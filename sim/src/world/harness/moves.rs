@@ -85,11 +85,6 @@ impl Harness {
     pub(super) fn follow_placement(&mut self, number: usize, has_past: bool) {
         if self.nodes.iter().all(|node| node.starts == 0) {
             self.nodes.iter_mut().for_each(|node| node.placement = node.next_placement.clone());
-            let first: Vec<usize> = (0..self.scenario.nodes.len()).collect();
-            let (rules, candidates) = (&self.nodes[number].placement.placement, self.candidates(&first));
-            let size_of =
-                |id| rules.number(id).map_or(first.len(), |number| rules.owners(number, &candidates).len());
-            self.oracle.set_sizes(rules, size_of);
         }
         let node = &mut self.nodes[number];
         node.rules_at_start = node.configured_rules(&self.scenario.config.policies);

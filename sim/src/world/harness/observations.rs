@@ -222,14 +222,16 @@ impl Harness {
             self.count_pull(at, node, peer, replica, message);
             self.follow_forwarding(at, node, peer, message);
         }
-        if let Message::Handshake(handshake) = message {
+        if let Message::Handshake(handshake) | Message::LeveledHandshake(handshake, _) = message {
             self.traffic.note_retired(at, node, replica, handshake.collected.told().retired());
         }
         self.oracle.sent(at, &self.nodes[node].name, replica, message);
         if replica != PartitionId::UNPLACED {
             return self.replica_sent(at, node, replica, message);
         }
-        if let Message::Handshake(Handshake { collected, .. }) = message {
+        if let Message::Handshake(Handshake { collected, .. })
+        | Message::LeveledHandshake(Handshake { collected, .. }, _) = message
+        {
             let dots = self.collections.add(collected.told());
             let collected_at = self.collections.unshown.remove(&node).unwrap_or(at);
             if !dots.is_empty() {
@@ -254,9 +256,17 @@ impl Harness {
         message: &Message,
     ) {
         let pair = (node.min(peer), node.max(peer), replica);
-        let message = if let Message::Data(Data { data, .. }) = message { data } else { message };
+        let message = if let Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) =
+            message
+        {
+            data
+        } else {
+            message
+        };
         match message {
-            Message::Handshake(_) => drop(self.traffic.handshakes.insert(pair, at)),
+            Message::Handshake(_) | Message::LeveledHandshake(_, _) => {
+                self.traffic.handshakes.insert(pair, at);
+            }
             Message::Pull(_) => {
                 self.note_pull(at, node, replica);
                 let allowance = self.slowest_timing().probe_interval * HANDSHAKE_PROBES;

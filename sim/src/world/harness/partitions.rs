@@ -34,7 +34,7 @@ impl Harness {
         partition: PartitionId,
         message: &Message,
     ) {
-        if let Message::Handshake(handshake) = message {
+        if let Message::Handshake(handshake) | Message::LeveledHandshake(handshake, _) = message {
             self.note_collected(at, node, partition, handshake.collected.told());
         }
         let monitor = self.partitions.each.entry(partition).or_default();

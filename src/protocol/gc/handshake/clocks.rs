@@ -14,7 +14,7 @@ impl Handshakes {
             cx.replica.observe_wall_clock(cx.now);
         }
         let peers = self.by_peer.values().filter_map(|handshake| handshake.theirs.as_ref());
-        let at_same_level = peers.filter(|theirs| theirs.policies == self.policies);
+        let at_same_level = peers.filter(|theirs| theirs.works_with(self.policies, cx.out.level));
         let latest = at_same_level.map(|theirs| theirs.wall.after(cx.now.mono.since(theirs.arrived))).max();
         cx.replica.set_peer_clock(latest.map(|wall| Now { wall, ..cx.now }));
     }

@@ -240,7 +240,8 @@ impl Handshakes {
     /// that case this node must resync from the peer.
     pub fn behind(&self, cx: &Context<impl Storage>, peer: &NodeId) -> Option<&DotSet> {
         let theirs = self.by_peer.get(peer)?.theirs.as_ref()?;
-        let collected = theirs.collected.as_ref().filter(|_| theirs.policies == self.policies)?;
+        let collected =
+            theirs.collected.as_ref().filter(|_| theirs.works_with(self.policies, cx.out.level))?;
         (!accounts_for_cut(cx.replica.seen(), cx.replica.collected(), collected)).then_some(collected)
     }
 

@@ -7,11 +7,11 @@ use std::collections::{BTreeSet, VecDeque};
 
 use super::{QUESTION_BYTES_MAX, QUESTION_VERSIONS_MAX, Resync};
 use crate::model::{DotSet, Key, Policy, Version};
-use crate::protocol::conflict::cell;
 use crate::protocol::conflict::cell::stale::{self, CellPart, PartState};
 use crate::protocol::conflict::key_state::Known;
+use crate::protocol::conflict::{cell, merge};
 use crate::protocol::context::Context;
-use crate::protocol::gc::evidence::{Weighed, Weighing};
+use crate::protocol::gc::evidence::{self, Weighed, Weighing};
 use crate::protocol::wire::message::{HeldVersion, ResyncVerdict};
 use crate::storage::rows::verdicts::ResyncFate;
 use crate::storage::rows::{self, Record};
@@ -134,6 +134,9 @@ pub(super) fn judge(
     if held.tombstone && is_retired && stale::has_as_lasting(policy, record.versions(), held.dot) {
         return Ok(ResyncVerdict::Remove);
     }
+    // An earlier value here shows that no delete came later, unless another stale member has brought it back.
+    let follows_record = merge::outlives_deletes(Policy::Lww, record.versions(), held.stamp, &held.replaces)
+        && !evidence::is_deleted(store, &held.key, held.stamp)?;
     Ok(match state {
         PartState::Leaving => ResyncVerdict::Remove,
         PartState::Missing if has_seen => ResyncVerdict::Orphan,
@@ -142,7 +145,9 @@ pub(super) fn judge(
         }
         // A delete replaces an earlier value that it has not seen, but no such increment.
         PartState::Missing
-            if !held.tombstone && held.stamp <= rows::gc_watermark(store, rows::chunk(&held.key))? =>
+            if !held.tombstone
+                && !follows_record
+                && held.stamp <= rows::gc_watermark(store, rows::chunk(&held.key))? =>
         {
             ResyncVerdict::Orphan
         }
