@@ -1,4 +1,4 @@
-//! What a client's write waits for before it is answered.
+//! The copies that a client's write needs before it is answered.
 
 use std::time::Duration;
 

@@ -334,7 +334,8 @@ fn a_node_under_constant_load_still_pulls_missed_writes() {
     let mut play = Play::new(ClusterLevel::OLDEST);
     let b = NodeId::new("b").expect("a letter is a node id");
     let key = Key::from_path("k").expect("a test's key");
-    let says = |play: &mut Play, message: Message| {
+    let says = |play: &mut Play, mut message: Message| {
+        play.lift(&mut message);
         let message = play.within(&b, message);
         play.turn(Some(Input::Message { from: b.clone(), message }));
         play.pulls.remove(&b)

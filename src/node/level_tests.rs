@@ -105,6 +105,9 @@ fn a_member_that_returns_as_the_earlier_release_exchanges_no_data_until_it_is_up
     let before = cluster.disk('c');
     cluster.start('c');
     restart(&mut cluster, "abc", LATEST);
+    // Members without data would come down to its level.
+    cluster.put('a', "first", "0");
+    cluster.settle();
     cluster.crash('c');
     cluster.replace_disk('c', before);
 

@@ -32,10 +32,8 @@ fn data_from_a_stranger_is_dropped_until_it_joins() {
               send b: news a/1.1
               send b: meet
             b: meet
+              send b: meet
               send b: pull
-              at the latest level:
-                send b: meet
-                send b: pull
             b: push k=red @1000.1.b1
               send b: durable b1
             get k
@@ -62,11 +60,9 @@ fn a_member_known_by_gossip_is_pulled_from_after_its_first_message() {
               send c: news a/1.0 b/1.0
               send b: meet
             b: meet
+              send b: meet
+              send c: meet
               send b: pull
-              at the latest level:
-                send b: meet
-                send c: meet
-                send b: pull
             b: step-end 0 parts 0 seen
             c: pong
               send c: meet
@@ -163,10 +159,8 @@ fn a_wiped_node_learns_its_boot_count_from_a_peer() {
               send b: news a/6.0
               send b: meet
             b: meet
+              send b: meet
               send b: pull
-              at the latest level:
-                send b: meet
-                send b: pull
             status
               reply #1: a/6.0 clock 0.0, 0 dots
             put k blue
@@ -202,10 +196,8 @@ fn a_restart_raises_the_boot_count_and_pulls_missed_writes_at_once() {
             b: table a/2.0
               send b: meet seen a1..2
             b: meet
+              send b: meet seen a1..2
               send b: pull after 1 a1..2
-              at the latest level:
-                send b: meet seen a1..2
-                send b: pull after 1 a1..2
             put k green
               reply #2: ok @1000.3.a'1 on 1
               send b: news a/2.1

@@ -145,10 +145,8 @@ fn a_stream_from_an_empty_node_does_not_end_a_bootstrap() {
               event member-joined: b at b:7000
               send b: meet
             b: meet
+              send b: meet
               send b: pull
-              at the latest level:
-                send b: meet
-                send b: pull
             c: table
               event member-joined: c at c:7000
               send b: news a/1.0 c/1.0
@@ -177,14 +175,15 @@ fn a_quorum_read_during_a_bootstrap_needs_a_peer_with_data_to_call_a_key_absent(
     };
 
     for ack in ["ack=1", "ack=2"] {
-        assert_eq!(reply(&format!("get l {ack}\nb: read-tell")), None);
+        assert_eq!(reply(&format!("get l {ack}\nb: read-tell outside")), None);
+        assert_eq!(reply(&format!("get l {ack}\nb: read-tell")).unwrap(), "absent");
         assert_eq!(
             reply(&format!("get l {ack} timeout=100ms\nafter 200ms")).unwrap(),
             "refused",
             "the time limit holds"
         );
         assert_eq!(
-            reply(&format!("get l {ack}\nb: read-tell\nc: read-tell")).unwrap(),
+            reply(&format!("get l {ack}\nb: read-tell outside\nc: read-tell outside")).unwrap(),
             "refused",
             "neither is in the quorum"
         );
@@ -309,8 +308,7 @@ fn a_silent_stream_is_retried_with_backoff() {
               event bootstrap-finished: received 1 entries; accepting writes
               event caught-up: took 1 entries from b
             after 60s
-              at the latest level:
-                61000 send b: meet seen b1
+              61000 send b: meet seen b1
         "#]],
     );
 }

@@ -30,31 +30,19 @@ fn the_loser_s_author_asks_and_confirms_the_majority() {
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: ask k b1 a1
               send c: ask k b1 a1
+              send b: push k=blue @1000.1.a2 votes 1 for b1
+              send c: push k=blue @1000.1.a2 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: ask k b1 a1
-                send c: ask k b1 a1
-                send b: push k=blue @1000.1.a2 votes 1 for b1
-                send c: push k=blue @1000.1.a2 votes 1 for b1
-                send b: durable b1
             b: answer b1
             c: answer a1
               event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
-              event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
-              send b: push k=red @1000.1.a2 votes 2 for a1
-              send c: push k=red @1000.1.a2 votes 2 for a1
-              at the latest level:
-                event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
-                event vote-result: k: 0000000142f81945:3 confirms 0000000142f81945:1 with 2 votes
-                send b: count k a3 over b1
-                send c: count k a3 over b1
-                send b: push k=red @1000.1.a3 votes 2 for a1
-                send c: push k=red @1000.1.a3 votes 2 for a1
+              event vote-result: k: 0000000142f81945:3 confirms 0000000142f81945:1 with 2 votes
+              send b: count k a3 over b1
+              send c: count k a3 over b1
+              send b: push k=red @1000.1.a3 votes 2 for a1
+              send c: push k=red @1000.1.a3 votes 2 for a1
             get k
-              reply #1: red @1000.1.a2
-              at the latest level:
-                reply #1: red @1000.1.a3
+              reply #1: red @1000.1.a3
         "#]],
     );
 }
@@ -77,20 +65,12 @@ fn a_tie_goes_to_the_older_author() {
             b: push k=blue @1000.1.b1
               event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: ask k b1 a1
+              send b: push k=blue @1000.1.a2 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: ask k b1 a1
-                send b: push k=blue @1000.1.a2 votes 1 for b1
-                send b: durable b1
             b: answer b1
               event collision-vote: k: 0000000000000062:1 wins 1 to 1 among 2 members, by the older author
               event vote-result: k: 000000019baae9f8:2 confirms 0000000000000062:1 with 1 votes
-              send b: push k=blue @1000.1.a2 votes 1 for b1
-              at the latest level:
-                event collision-vote: k: 0000000000000062:1 wins 1 to 1 among 2 members, by the older author
-                event vote-result: k: 000000019baae9f8:2 confirms 0000000000000062:1 with 1 votes
-                send b: count k a2 over a1
+              send b: count k a2 over a1
         "#]],
     );
 }
@@ -119,38 +99,24 @@ fn a_poll_that_misses_a_deciding_vote_stays_open() {
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: ask k b1 a1
               send c: ask k b1 a1
+              send b: push k=blue @1000.1.a2 votes 1 for b1
+              send c: push k=blue @1000.1.a2 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: ask k b1 a1
-                send c: ask k b1 a1
-                send b: push k=blue @1000.1.a2 votes 1 for b1
-                send c: push k=blue @1000.1.a2 votes 1 for b1
-                send b: durable b1
             b: answer b1
             c: answer
             after 3s
               3500 send c: ask k b1 a1
             get k
-              reply #1: blue @1000.1.b1
-              at the latest level:
-                reply #1: blue @1000.1.a2
+              reply #1: blue @1000.1.a2
             c: answer a1
               event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
-              event vote-result: k: 0000000142f81945:2 confirms 0000000142f81945:1 with 2 votes
-              send b: push k=red @1000.1.a2 votes 2 for a1
-              send c: push k=red @1000.1.a2 votes 2 for a1
-              at the latest level:
-                event collision-vote: k: 0000000142f81945:1 wins 2 to 1 among 3 members, by most votes
-                event vote-result: k: 0000000142f81945:3 confirms 0000000142f81945:1 with 2 votes
-                send b: count k a3 over b1
-                send c: count k a3 over b1
-                send b: push k=red @1000.1.a3 votes 2 for a1
-                send c: push k=red @1000.1.a3 votes 2 for a1
+              event vote-result: k: 0000000142f81945:3 confirms 0000000142f81945:1 with 2 votes
+              send b: count k a3 over b1
+              send c: count k a3 over b1
+              send b: push k=red @1000.1.a3 votes 2 for a1
+              send c: push k=red @1000.1.a3 votes 2 for a1
             get k
-              reply #2: red @1000.1.a2
-              at the latest level:
-                reply #2: red @1000.1.a3
+              reply #2: red @1000.1.a3
         "#]],
     );
 }
@@ -177,12 +143,9 @@ fn another_voter_asks_only_if_no_result_arrives() {
               send b: answer c1
             b: push k=blue @1000.1.b1
               event collision: k: 0000000000000063:1 and 0000000000000062:1 have the stamp 1000000.1
+              send b: push k=blue @1000.1.a1 votes 1 for b1
+              send c: push k=blue @1000.1.a1 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 0000000000000063:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: push k=blue @1000.1.a1 votes 1 for b1
-                send c: push k=blue @1000.1.a1 votes 1 for b1
-                send b: durable b1
             b: ask 8 k b1 d1
               send b: answer c1
             b: ask 9 l b1 c1
@@ -193,11 +156,8 @@ fn another_voter_asks_only_if_no_result_arrives() {
             c: push k=green @1000.1.c2 joined 3000 votes 2 for c1
               send c: durable c2
             after 20s
-              7000 send b: meet seen b1 c1..2
-              7000 send c: meet seen b1 c1..2
-              at the latest level:
-                7000 send b: meet seen a1 b1 c1..2
-                7000 send c: meet seen a1 b1 c1..2
+              7000 send b: meet seen a1 b1 c1..2
+              7000 send c: meet seen a1 b1 c1..2
         "#]],
     );
 }
@@ -223,18 +183,11 @@ fn a_vote_is_dropped_after_a_later_write_or_delete() {
             b: push k=blue @1000.1.b1
               event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: ask k b1 a1
+              send b: push k=blue @1000.1.a2 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 000000019baae9f8:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: ask k b1 a1
-                send b: push k=blue @1000.1.a2 votes 1 for b1
-                send b: durable b1
             delete k
-              reply #1: ok @1000.2.a2 on 1
-              send b: push k deleted @1000.2.a2
-              at the latest level:
-                reply #1: ok @1000.2.a3 on 1
-                send b: push k deleted @1000.2.a3
+              reply #1: ok @1000.2.a3 on 1
+              send b: push k deleted @1000.2.a3
             b: answer b1
             after 20s
             get k
@@ -266,22 +219,19 @@ fn there_is_no_vote_on_deletes_and_vote_results() {
               reply #1: ok @1000.2.a2 on 1
               send b: push l=red @1000.2.a2
             b: push l=blue @1000.2.b2 joined 2000 votes 1 for b9
+              event collision: l: 000000019baae9f8:2 and 0000000000000062:2 have the stamp 1000000.2
+              send b: ask l a2 a2
+              send b: push l=red @1000.2.a3 votes 1 for a2
               send b: durable b2
-              at the latest level:
-                event collision: l: 000000019baae9f8:2 and 0000000000000062:2 have the stamp 1000000.2
-                send b: ask l a2 a2
-                send b: push l=red @1000.2.a3 votes 1 for a2
-                send b: durable b2
             after 20s
-              at the latest level:
-                3500 send b: ask l a2 a2
-                6000 send b: ask l a2 a2
-                8500 send b: ask l a2 a2
-                11000 send b: ask l a2 a2
-                13500 send b: ask l a2 a2
-                16000 send b: ask l a2 a2
-                18500 send b: ask l a2 a2
-                21000 send b: ask l a2 a2
+              3500 send b: ask l a2 a2
+              6000 send b: ask l a2 a2
+              8500 send b: ask l a2 a2
+              11000 send b: ask l a2 a2
+              13500 send b: ask l a2 a2
+              16000 send b: ask l a2 a2
+              18500 send b: ask l a2 a2
+              21000 send b: ask l a2 a2
         "#]],
     );
 }
@@ -306,27 +256,17 @@ fn a_vote_result_keeps_the_deadline_of_the_confirmed_write() {
               event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
               send b: ask k b1 a1
               send c: ask k b1 a1
+              send b: push k=blue @1000.1.a2 until 9000 votes 1 for b1
+              send c: push k=blue @1000.1.a2 until 9000 votes 1 for b1
               send b: durable b1
-              at the latest level:
-                event collision: k: 0000000142f81945:1 and 0000000000000062:1 have the stamp 1000000.1
-                send b: ask k b1 a1
-                send c: ask k b1 a1
-                send b: push k=blue @1000.1.a2 until 9000 votes 1 for b1
-                send c: push k=blue @1000.1.a2 until 9000 votes 1 for b1
-                send b: durable b1
             b: answer b1
             c: answer b1
               event collision-vote: k: 0000000000000062:1 wins 2 to 1 among 3 members, by most votes
-              event vote-result: k: 0000000142f81945:2 confirms 0000000000000062:1 with 2 votes
-              send b: push k=blue @1000.1.a2 until 9000 votes 2 for b1
-              send c: push k=blue @1000.1.a2 until 9000 votes 2 for b1
-              at the latest level:
-                event collision-vote: k: 0000000000000062:1 wins 2 to 1 among 3 members, by most votes
-                event vote-result: k: 0000000142f81945:3 confirms 0000000000000062:1 with 2 votes
-                send b: count k a3 over a1
-                send c: count k a3 over a1
-                send b: push k=blue @1000.1.a3 until 9000 votes 2 for b1
-                send c: push k=blue @1000.1.a3 until 9000 votes 2 for b1
+              event vote-result: k: 0000000142f81945:3 confirms 0000000000000062:1 with 2 votes
+              send b: count k a3 over a1
+              send c: count k a3 over a1
+              send b: push k=blue @1000.1.a3 until 9000 votes 2 for b1
+              send c: push k=blue @1000.1.a3 until 9000 votes 2 for b1
         "#]],
     );
 }

@@ -8,7 +8,7 @@ use rand::{RngExt, SeedableRng};
 use rand_chacha::ChaCha8Rng;
 
 use super::copies;
-use super::stepped::{self, SteppedCluster, address, only_letter};
+use super::stepped::{self, SteppedCluster, only_letter};
 pub use super::stepped::{id, key, put};
 use crate::model::{
     Ack, Address, Entry, Instant, Key, PartitionId, PlacementRule, Policies, ReplicaState, Reply, Request,

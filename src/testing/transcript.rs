@@ -18,7 +18,7 @@
 //! b: step 0 part 0 VERSION, VERSION
 //! b: step-end 0 parts 1 [seen b1..2]   the last step says what b has seen; `empty`: b has no data
 //! b: ask 1 k b1 a1                  also: b: answer [a1], to a's last question
-//! b: read-tell                      b lacks the key of a's last read
+//! b: read-tell [outside]            b lacks the key of a's last read, and is outside the quorum
 //! b: refuse REASON
 //! b: again                          repeats b's last message
 //! restart | wipe                    power loss between two turns, on the same or an empty disk
@@ -37,6 +37,7 @@ use crate::model::{
 use crate::node::settings::CollisionRule;
 use crate::node::{Input, Node, Output, Settings};
 use crate::protocol::Message;
+use crate::protocol::completeness::Testimony;
 use crate::protocol::gc::dot_digest::DotDigest;
 use crate::protocol::wire::message::{
     Data, Durable, GcWatermarks, Gossip, Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull,
@@ -148,6 +149,7 @@ const HANDSHAKE_ID: u64 = 7;
 struct PeerIds {
     /// The handshake id that the node last sent to this peer.
     handshake_id: u64,
+    testimony: Testimony,
     /// The nonce of the node's last ping to this peer.
     nonce: u64,
     /// The number of the node's last vote request or read request to this peer.
@@ -238,11 +240,8 @@ impl Play {
         let known = self.peers.entry(peer.into()).or_default();
         known.last = Some(message.clone());
         let message = if message.needs_handshake() {
-            Message::Data(Data {
-                handshake: known.handshake_id.wrapping_add(HANDSHAKE_ID),
-                quorum: 0,
-                data: Box::new(message),
-            })
+            let handshake = known.handshake_id.wrapping_add(HANDSHAKE_ID);
+            Message::TestifiedData(Data { handshake, quorum: 0, data: Box::new(message) }, known.testimony)
         } else {
             message
         };
@@ -366,7 +365,8 @@ impl Play {
                 key: key(at),
                 pair: [a, b].map(|dot| self.origins.dot(dot)),
             }),
-            ("read-tell", []) => {
+            ("read-tell", [] | ["outside"]) => {
+                known.testimony.is_outside = said.ends_with("outside");
                 Message::ReadReply(ReadReply { poll: known.poll, entries: Vec::new(), ahead: Vec::new() })
             }
             ("answer", []) => Message::VoteReply(VoteReply { poll: known.poll, first: None }),

@@ -298,7 +298,7 @@ pub const CATALOGUE: &[Fault] = &[
         OPERATOR,
         "rolling upgrade",
         UPGRADE_PERCENT,
-        "of runs with rolling restarts: all nodes begin at an earlier cluster level and are upgraded at random times; \
+        "of runs with rolling restarts: all nodes begin at the level of the last release and are upgraded at random times; \
          a third of them is rolled back once",
     ),
     always(

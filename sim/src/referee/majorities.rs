@@ -1,7 +1,7 @@
 //! MAJ: a majority read returns the version that most members of its node's quorum held throughout, or a later one.
 //!
-//! A lost disk or a departure thus excuses only the writes that it has left on too few disks. While no such fault has happened,
-//! [`crate::check::majority`] also proves that each acknowledged write is on enough disks.
+//! A lost disk or a departure thus excuses only the writes that it has left on too few disks. The judge decides whether an
+//! acknowledged write had to be on more.
 
 use std::collections::BTreeMap;
 

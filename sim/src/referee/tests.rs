@@ -216,17 +216,18 @@ fn a_majority_read_owes_what_most_disks_have_kept() {
         referee.asked(0, Now::default(), name, read);
         wiped.into_iter().for_each(|node| referee.disk_replaced(node, &Dump::new()));
         referee.judge_majority(0, name, &Reply::Value(Some(told.clone())), |_| Some(members));
-        assert_eq!(!referee.findings.is_empty(), is_wrong, "{wiped:?} {told:?}");
+        assert_eq!(codes(referee), Vec::from_iter(is_wrong.then_some("MAJ")), "{wiped:?} {told:?}");
     }
 }
 
 #[test]
 fn a_lost_disk_excuses_a_vote_result_only_if_its_vote_could_decide() {
     let (old, young) = (value(0, 1, "old"), value(1, 1, "young"));
-    let result = Version { votes: 1, vote_winner: Some(old.dot), dot: value(0, 2, "").dot, ..old.clone() };
-    for (first, is_wrong) in
-        [(&[&old, &young, &young][..], false), (&[&old, &young, &young, &young, &young], true)]
-    {
+    let result = Version { votes: 2, vote_winner: Some(old.dot), dot: value(0, 2, "").dot, ..old.clone() };
+    for (first, is_wrong) in [
+        (&[&old, &young, &young, &young, &old][..], false),
+        (&[&old, &young, &young, &young, &old, &young, &young], true),
+    ] {
         let referee = &mut holding(first);
         let members = members_of(referee, first.len());
         referee.disk_replaced(2, &Dump::new());

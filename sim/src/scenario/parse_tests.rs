@@ -163,7 +163,7 @@ fn unknown_words_are_reported_with_position_and_suggestion() {
     refused_step(
         "5s  krash c",
         expect![[r#"
-            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, backup, snapshot, restore, clone, remove, corrupt, damage, mode, downgrade, upgrade, configure, reload, place, label, capacity, import-sparse, copy, stop, crash, restart, pause, resume, slow, slow-disk, fail-disk, wipe, join, leave, partition, isolate, cut, heal, drop, delay, duplicate, clog, unclog, set, skew, jump, freeze, thaw, wait
+            scenarios/x.yaml:3:9: unknown verb 'krash', did you mean 'crash'? Expected one of put, delete, add, expire, get, expect, read, list, watch, apply, incr, purge, export, import, redis, backup, snapshot, restore, clone, remove, corrupt, damage, mode, downgrade, upgrade, configure, reload, place, label, capacity, import-sparse, copy, open-recorded, stop, crash, restart, pause, resume, slow, slow-disk, fail-disk, wipe, join, leave, partition, isolate, cut, heal, drop, delay, duplicate, clog, unclog, set, skew, jump, freeze, thaw, wait
               3 |   - 5s  krash c
                 |         ^
         "#]],

@@ -135,7 +135,8 @@ pub(super) fn judge(
         return Ok(ResyncVerdict::Remove);
     }
     // An earlier value here shows that no delete came later, unless another stale member has brought it back.
-    let follows_record = merge::outlives_deletes(Policy::Lww, record.versions(), held.stamp, &held.replaces)
+    let follows_record = record.versions().iter().all(|version| !version.tombstone)
+        && merge::outlives_deletes(policy, record.versions(), held.stamp, &held.replaces)
         && !evidence::is_deleted(store, &held.key, held.stamp)?;
     Ok(match state {
         PartState::Leaving => ResyncVerdict::Remove,
