@@ -8,14 +8,14 @@ cluster:
   config: { old_deletes: true }
 
 timeline:
-  - 100ms put a color v1
-  - 1.1s  isolate b
-  - 1.1s  purge a color
-  - 1.11s delete b color
-  - 1.11s put b color v2
-  - 2.91s remove b
-  - 2.91s delete a t/4
-  - 7.91s heal
+  - 4.1s  put a color v1
+  - 5.1s  isolate b
+  - 5.1s  purge a color
+  - 5.11s delete b color
+  - 5.11s put b color v2
+  - 6.91s remove b
+  - 6.91s delete a t/4
+  - 11.91s heal
 
 check:
   - count everywhere color is 0
