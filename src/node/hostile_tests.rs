@@ -358,6 +358,23 @@ fn a_node_under_constant_load_still_pulls_missed_writes() {
     assert!(asks, "a hole is asked for however close the turns follow each other");
 }
 
+#[test]
+fn a_handshake_inside_a_message_with_data_is_dropped() {
+    let mut play = Play::new(ClusterLevel::OLDEST);
+    let b = NodeId::new("b").expect("a letter is a node id");
+    let table = Message::MemberTable(MemberTable { members: vec![member(&b)], answer: false });
+    for message in [table, meet()] {
+        play.step(Happens::Message(b.clone(), message, false));
+    }
+    assert!(play.pulls.contains_key(&b), "the handshake is open");
+
+    let message = Message::Data(Data { handshake: play.handshake_ids.0, quorum: 0, data: Box::new(meet()) });
+    play.turn(Some(Input::Message { from: b, message }));
+
+    let counters = play.node.expect("the node runs").cx.out.counters();
+    assert!(counters.contains(&("messages_malformed", 1)), "{counters:?}");
+}
+
 /// The handshake of a peer without data, with id 0.
 fn meet() -> Message {
     let nothing = || DotDigest::Whole(DotSet::default());

@@ -48,6 +48,10 @@ impl<S: Storage> Node<S> {
         }
         let message = tenth_level::lifted(message, self.handshakes.policies(), self.handshakes.number(from));
         let (message, quorum, told) = match message {
+            Message::TestifiedData(Data { data, .. }, _) if !data.needs_handshake() => {
+                cx.out.count("messages_malformed", 1);
+                return None;
+            }
             Message::TestifiedData(Data { handshake, quorum, data }, told) => {
                 if !self.handshakes.accepts(cx, from, handshake) {
                     return None;

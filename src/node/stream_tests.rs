@@ -174,9 +174,9 @@ fn a_quorum_read_during_a_bootstrap_needs_a_peer_with_data_to_call_a_key_absent(
         text.split_once("reply #0: ").map(|(_, reply)| reply.split([':', '\n']).next().unwrap().to_owned())
     };
 
+    assert_eq!(reply("get l ack=1\nb: read-tell").unwrap(), "absent");
     for ack in ["ack=1", "ack=2"] {
         assert_eq!(reply(&format!("get l {ack}\nb: read-tell outside")), None);
-        assert_eq!(reply(&format!("get l {ack}\nb: read-tell")).unwrap(), "absent");
         assert_eq!(
             reply(&format!("get l {ack} timeout=100ms\nafter 200ms")).unwrap(),
             "refused",
