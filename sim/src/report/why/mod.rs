@@ -1,6 +1,6 @@
 //! Answers the question why a node shows a value at some moment of a run.
 //!
-//! The words about versions are those of [`reknit::explain`]. A run also knows the messages that have brought them, and the faults
+//! The words about versions are those of [`reknit::internals::explain`]. A run also knows the messages that have brought them, and the faults
 //! that keep others away.
 
 mod decisions;
