@@ -325,7 +325,8 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut summary = ImportSummary::default();
     let mut part = ImportPart::default();
     let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
-    let (mut formats, mut level) = (ImportFormats::default(), ClusterLevel::OLDEST);
+    let mut formats = ImportFormats::default();
+    let mut level = ClusterLevel::OLDEST;
     while let Some(line) = lines.next().await? {
         summary.lines += 1;
         let line = line.slice_ref(crate::text::without_mark(&line));

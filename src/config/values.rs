@@ -198,7 +198,8 @@ pub(super) fn size_text(bytes: u64) -> String {
 
 /// `None` stands for `latest`.
 pub(super) fn cluster_level(text: &str) -> Result<Option<ClusterLevel>, String> {
-    let (oldest, latest) = (ClusterLevel::OLDEST, ClusterLevel::LATEST);
+    let oldest = ClusterLevel::OLDEST;
+    let latest = ClusterLevel::LATEST;
     match text.parse() {
         _ if text == "latest" => Ok(None),
         Ok(number) if let Some(level) = ClusterLevel::new(number) => Ok(Some(level)),

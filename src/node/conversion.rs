@@ -23,7 +23,8 @@ pub(super) fn format_for_start(
     check_conversion(store, settings)?;
     // Format 2 has no row that names it.
     if format::is_named(store)? || rows::identity(store)?.is_some() {
-        let (level, format) = (ClusterLevel::OLDEST, Format::CONVERTED);
+        let level = ClusterLevel::OLDEST;
+        let format = Format::CONVERTED;
         let text = format!(
             "this node is at level {level}, and has converted its data from format {stored} to {format}"
         );
@@ -41,7 +42,8 @@ pub(crate) fn check_conversion(store: &impl Read, settings: &Settings) -> Result
     if stored >= Format::CONVERTED || settings.converts_old_cluster {
         return Ok(());
     }
-    let (me, oldest) = (rows::identity(store)?.map(|identity| identity.id), ClusterLevel::OLDEST);
+    let me = rows::identity(store)?.map(|identity| identity.id);
+    let oldest = ClusterLevel::OLDEST;
     let lags = |member: &Member| {
         Some(&member.id) != me.as_ref()
             && member.state <= MemberState::Down
