@@ -45,6 +45,7 @@ use crate::model::steps::{
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Condition, Dot, Key, KeyRecord, Request, Row, Version, WallTime, WriteClock, row};
 use crate::protocol::gate::known_part;
+use crate::storage::rows::evidence::{self, KeyHash};
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, Table};
 
@@ -428,15 +429,20 @@ impl<'a> KeyTransaction<'a> {
         Ok(exists || had_collection)
     }
 
+    /// Whether another node may have renewed a value that has expired here, even one that this node has collected since.
     fn needs_delete(&mut self, key: &Key) -> Result<bool, StoreError> {
-        let known = self
-            .local_row(key, RecordPart::Head)?
-            .map(|row| row.needs_delete())
-            .or_else(|| self.fetched.get(key)?.needs_delete);
+        let known = match self.local_row(key, RecordPart::Head)? {
+            Some(row) => Some(row.needs_delete() || row.versions().is_empty() && self.was_collected(key)?),
+            None => self.fetched.get(key).and_then(|fetched| fetched.needs_delete),
+        };
         if known.is_none() {
             self.missing.get_or_insert_default().insert(key.clone());
         }
         Ok(known == Some(true))
+    }
+
+    fn was_collected(&self, key: &Key) -> Result<bool, StoreError> {
+        Ok(self.with_rows(key, |rows| evidence::deleted_at(rows, KeyHash::of(key)))?.flatten().is_some())
     }
 
     /// Adds to the number in a key, and returns the sum as text. Increments of all nodes add up.
