@@ -60,7 +60,7 @@ impl<'a> Case<'a> {
     }
 
     /// Whether all clocks had passed the deadline of a write. A node whose clock is far ahead writes by those of its peers.
-    fn is_past(&self, write: &Write, by: Moment) -> bool {
+    pub fn is_past(&self, write: &Write, by: Moment) -> bool {
         self.cluster.clocks.slowest(by.began, by.ended) > Case::latest_deadline(write)
     }
 

@@ -23,6 +23,7 @@ impl<'a> Case<'a> {
         let has_patches = self.earlier(&string.patches).next().is_some();
         if has_patches {
             self.judge_replay(value)?;
+            value.map_or(Ok(()), |value| self.judge_bytes(value))?;
         }
         let owed: Vec<&Write> = string.lists().into_iter().flat_map(|edits| self.owed(edits)).collect();
         let explains = |edit: &&'a Write| match (value, &edit.change) {

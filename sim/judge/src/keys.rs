@@ -50,6 +50,8 @@ pub(crate) struct Write {
     pub outcome: Outcome,
     /// Whether a delete removes only what its node shows. Otherwise it is a version with a timestamp of its own.
     pub is_observed: bool,
+    /// Whether such a delete also removes a string that its node takes for expired.
+    pub ends_expired: bool,
     /// Whether the keeper of a queue may have run it.
     pub is_routed: bool,
     /// Whether it has pushed an item to the right end of a list.
@@ -117,6 +119,7 @@ impl Write {
             context: Context::Held,
             outcome,
             is_observed: false,
+            ends_expired: false,
             is_routed: false,
             is_append: false,
             stamps: (Stamp(0, 0), Stamp(u64::MAX, 0)),
@@ -131,6 +134,11 @@ impl Write {
 
     pub fn is_acknowledged(&self) -> bool {
         matches!(self.outcome, Outcome::Stored { .. })
+    }
+
+    /// Whether the answer to an operation has shown it.
+    pub fn was_sighted_in(&self, at: Moment) -> bool {
+        self.sightings.borrow().iter().any(|read| read.operation == at.operation)
     }
 
     /// The number of nodes that are known to have stored it.

@@ -20,11 +20,14 @@ mod sides;
 mod values;
 mod sums;
 mod siblings;
+mod patches;
 mod edits;
 mod collections;
 mod sequences;
 mod space;
 
+mod violation;
+mod copies;
 mod verdict;
 
 #[cfg(test)]
@@ -35,4 +38,5 @@ pub use history::{
     Settings, Stamp, Strategy,
 };
 pub use names::{IMPLIED, Limit, Rule, UNOBSERVED};
-pub use verdict::{Share, Verdict, Violation, judge};
+pub use verdict::{Share, Verdict, judge};
+pub use violation::Violation;

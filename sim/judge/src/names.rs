@@ -81,6 +81,7 @@ names! {
         MissedRenewal = "missed-renewal",
         LargeElement = "large-element",
         StaleBranch = "stale-branch",
+        OldPatch = "old-patch",
     }
 }
 
@@ -104,14 +105,13 @@ pub const UNOBSERVED: &[(&str, &str)] = &[
     ("limit:corrupt-listing", "`LIST`"),
     ("limit:corrupt-condition", "`REFUSAL`"),
     ("limit:corrupt-waits", "`NO-ROWS`"),
-    ("limit:record-lost", "`DUR`"),
+    ("limit:record-lost", "`ORD`"),
     ("limit:damaged-state", "file damage"),
     ("limit:damaged-log", "file damage"),
-    ("limit:many-writers", "`SIB`"),
+    ("limit:many-writers", "nothing: no run has that many"),
     ("limit:import-waits", "`REFUSAL`"),
     ("limit:resync-waits", "`CONV`"),
     ("limit:corrupt-element", "`ALIVE`"),
-    ("limit:old-patch", "`HIST`"),
 ];
 
 /// A set of limits.

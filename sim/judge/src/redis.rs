@@ -159,7 +159,7 @@ impl Command<'_> {
             }
             ("DEL" | "UNLINK", others) => {
                 for key in [self.key].into_iter().chain(others) {
-                    let write = self.next_write(Change::Delete);
+                    let write = Write { ends_expired: true, ..self.next_write(Change::Delete) };
                     self.keys.add_write(key, Target::Key, write);
                 }
             }

@@ -8,6 +8,9 @@ use crate::keys::{Read, Seen, Write};
 use crate::names::{Limit, Rule};
 use crate::values::unwritten;
 
+/// The number of replaced writes that are followed back from one value.
+const ANCESTORS_MAX: usize = 8;
+
 impl<'a> Case<'a> {
     /// All values stay, until a write that has seen them replaces them. Equal values may read as one.
     pub fn judge_siblings(&self, found: &[Bytes]) -> Ruling {
@@ -15,6 +18,7 @@ impl<'a> Case<'a> {
         let owed: Vec<&Write> = self.owed(&string.puts).chain(self.owed(&string.deletes)).collect();
         for value in found {
             self.judge_sibling(&owed, value)?;
+            self.judge_ancestors(value, found)?;
         }
         let is_missing = |put: &&'a Write| put.value().is_some_and(|value| !found.contains(value));
         match owed.iter().copied().filter(is_missing).find(|put| !self.may_be_gone(put)) {
@@ -27,8 +31,7 @@ impl<'a> Case<'a> {
         let puts: Vec<&Write> =
             self.possible(&self.subject.facts.string.puts).filter(|put| put.value() == Some(value)).collect();
         // The read of a context may have found an equal value that cannot have reached this read.
-        let is_only_write =
-            self.subject.facts.string.puts.iter().filter(|put| put.value() == Some(value)).count() == 1;
+        let is_only_write = self.only_put_of(value).is_some();
         let mut breach = unwritten();
         for put in &puts {
             let replaces = |write: &&&'a Write| self.has_replaced_sibling(write, put, is_only_write);
@@ -42,6 +45,35 @@ impl<'a> Case<'a> {
             };
         }
         Err(breach)
+    }
+
+    /// An answer with a value has none that the write of this value has replaced, directly or through others.
+    fn judge_ancestors(&self, value: &Bytes, found: &[Bytes]) -> Ruling {
+        let Some(last) = self.only_put_of(value).filter(|_| found.len() > 1) else { return Ok(()) };
+        let mut open = vec![last];
+        for _ in 0..ANCESTORS_MAX {
+            let Some(write) = open.pop() else { break };
+            let Context::Read(number) = write.context else { continue };
+            let Some(Read { seen: Seen::String(Found::Values(values)), .. }) = self.context(number) else {
+                continue;
+            };
+            for old in values.iter().filter_map(|value| self.only_put_of(value)) {
+                if old.value().is_some_and(|old| found.contains(old))
+                    && self.has_replaced_sibling(write, old, true)
+                {
+                    let text =
+                        format!("although {} has replaced {}", self.describe(last), self.describe(old));
+                    return Err(Breach { rule: Rule::ContextReplaces, text });
+                }
+                open.push(old);
+            }
+        }
+        Ok(())
+    }
+
+    fn only_put_of(&self, value: &Bytes) -> Option<&'a Write> {
+        let mut puts = self.subject.facts.string.puts.iter().filter(|put| put.value() == Some(value));
+        puts.next().filter(|_| puts.next().is_none())
     }
 
     /// A context tells only the values that its read has returned, so it is certain only about a value with one write.

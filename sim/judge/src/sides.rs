@@ -1,14 +1,16 @@
-//! The sides of a timestamp collision or a fork: how many members had each of two writes first.
+//! The sides of a timestamp collision or a fork: how many members had each of several concurrent writes first.
 
 use std::time::Duration;
 
 use crate::case::Case;
+use crate::history::Policy;
 use crate::keys::Write;
+use crate::network::NEVER;
 
 /// The branches of writers that race count as one side if each receives the other's within this time.
 const RACE_TIME_MAX: Duration = Duration::from_secs(3);
 
-/// The certain facts about the sides of two concurrent writes.
+/// The certain facts about two sides.
 #[derive(Clone, Copy)]
 struct Sides {
     /// The least number of members that had the favourite first.
@@ -27,25 +29,26 @@ impl Sides {
 }
 
 impl<'a> Case<'a> {
-    /// Whether a value must have won the vote against the only other one with its timestamp.
+    /// Whether the value of `rival` must have lost the vote on its timestamp, because that of `favourite` had more votes.
     pub fn wins_vote(&self, favourite: &'a Write, rival: &'a Write) -> bool {
         let facts = self.subject.facts;
         let may_tie = |put: &&Write| (put.stamps.0..=put.stamps.1).contains(&rival.stamps.0);
+        let tied = Vec::from_iter(self.earlier(&facts.string.puts).filter(may_tie));
         let is_plain = facts.renewals.is_empty() && facts.string.adds.is_empty();
-        if !is_plain || self.earlier(&facts.string.puts).filter(may_tie).count() != 2 {
+        // A poll ends with a value that expires or is replaced before all votes are in.
+        let is_voted_on = |put: &&Write| put.stamp().is_some() && !self.may_expire(put, self.read.at);
+        if favourite.value() == rival.value() || !is_plain || !tied.iter().all(is_voted_on) {
             return false;
         }
-        // A poll ends with a value that expires or is replaced before all votes are in.
-        let may_end_early = self.may_expire(favourite, self.read.at) || self.may_expire(rival, self.read.at);
         let decides = |sides: Sides| {
             if self.cluster.settings.decides_by_age { sides.is_older } else { sides.is_larger() }
         };
-        !may_end_early && self.sides(favourite, rival).is_some_and(decides)
+        self.sides(favourite, rival, &tied).is_some_and(decides)
     }
 
     /// Whether an edit is certainly on the network's branch, if only one other edit is concurrent with it.
     pub fn is_of_network(&self, edit: &'a Write, rival: &'a Write) -> bool {
-        let Some(sides) = self.sides(edit, rival) else { return false };
+        let Some(sides) = self.sides(edit, rival, &[edit, rival]) else { return false };
         if self.cluster.settings.decides_by_age {
             return sides.is_older;
         }
@@ -85,38 +88,52 @@ impl<'a> Case<'a> {
         self.is_final() && has_stayed && were_local && self.cluster.is_everywhere(self.subject.key)
     }
 
-    /// `None` unless the sides have [lasted](Case::has_lasting_sides).
-    fn sides(&self, favourite: &'a Write, rival: &'a Write) -> Option<Sides> {
-        let cluster = self.cluster;
-        if !self.has_lasting_sides(&[favourite, rival]) {
+    /// Compares two of `all` concurrent writes. In a vote, equal values are one side. `None` unless the sides have
+    /// [lasted](Case::has_lasting_sides).
+    fn sides(&self, favourite: &'a Write, rival: &'a Write, all: &[&'a Write]) -> Option<Sides> {
+        if !self.has_lasting_sides(all) {
             return None;
         }
-        let arrival =
-            |write: &Write, node: usize| cluster.network.earliest(write.at.node, write.at.began, node);
-        let have_met = |at: Duration| {
-            self.holds(favourite, rival.at.node, at) && self.holds(rival, favourite.at.node, at)
+        let is_fork = matches!(self.subject.policy, Policy::History(_));
+        let side_of = |leader: &Write| -> (Vec<&Write>, Vec<&Write>) {
+            all.iter().partition(|write| write.at == leader.at || !is_fork && write.value() == leader.value())
         };
-        let mut own_min = 0;
-        let mut rival_max = 0;
-        let mut reached_in_time = 0;
-        for node in self.members() {
-            let rival_arrival = arrival(rival, node);
-            let is_own = node == favourite.at.node
-                || node != rival.at.node && self.holds(favourite, node, rival_arrival);
-            let is_late = have_met(rival_arrival.min(arrival(favourite, node)));
-            own_min += usize::from(is_own);
-            rival_max += usize::from(!is_own && !is_late);
-            reached_in_time += usize::from(
-                node == rival.at.node || node != favourite.at.node && rival_arrival <= favourite.at.ended,
-            );
-        }
-        // The nodes that have acknowledged the favourite had it first, unless the rival could reach them by then.
-        let could_acknowledge = |node: usize| arrival(favourite, node) <= favourite.at.ended;
-        let is_unreached = !could_acknowledge(rival.at.node) && reached_in_time == 1;
-        if is_unreached && favourite.copies() > own_min {
-            own_min = favourite.copies();
+        let (own, against_own) = side_of(favourite);
+        let (rivals, against_rivals) = side_of(rival);
+        let is_late = |node: usize| {
+            let first = self.first_arrival(all, node);
+            all.iter().all(|one| all.iter().all(|other| self.holds(one, other.at.node, first)))
+        };
+        let may_be_for_rival =
+            |node: &usize| !self.had_first(*node, &against_rivals, &rivals) && !is_late(*node);
+        let mut own_min = self.members().filter(|node| self.had_first(*node, &own, &against_own)).count();
+        let mut rival_max = self.members().filter(may_be_for_rival).count();
+        // The nodes that have acknowledged the favourite had it first, unless another write could reach them by then.
+        let is_unreached = |node: usize| self.first_arrival(&against_own, node) > favourite.at.ended;
+        let could_acknowledge = |node: &usize| self.first_arrival(&[favourite], *node) <= favourite.at.ended;
+        if self
+            .members()
+            .filter(could_acknowledge)
+            .all(|node| node == favourite.at.node || is_unreached(node))
+        {
+            own_min = own_min.max(favourite.copies());
             rival_max = rival_max.min(self.members().count().saturating_sub(own_min));
         }
-        Some(Sides { own_min, rival_max, is_older: cluster.is_older(favourite.at.node, rival.at.node) })
+        let is_older = rivals.iter().all(|rival| self.cluster.is_older(favourite.at.node, rival.at.node));
+        Some(Sides { own_min, rival_max, is_older })
+    }
+
+    /// Whether a node certainly had one of the `early` writes before any of the `late` ones. An author has its own one first.
+    fn had_first(&self, node: usize, early: &[&'a Write], late: &[&'a Write]) -> bool {
+        let has_written = |writes: &[&Write]| writes.iter().any(|write| write.at.node == node);
+        let before = self.first_arrival(late, node);
+        !has_written(late)
+            && (has_written(early) || early.iter().any(|write| self.holds(write, node, before)))
+    }
+
+    /// The earliest time at which one of these writes can be at a node.
+    fn first_arrival(&self, writes: &[&Write], node: usize) -> Duration {
+        let arrival = |write: &&Write| self.cluster.network.earliest(write.at.node, write.at.began, node);
+        writes.iter().map(arrival).min().unwrap_or(NEVER)
     }
 }

@@ -67,10 +67,12 @@ impl<'a> Case<'a> {
     fn increments(&self, slot: Slot<'a>, owed: &[&'a Write], may_restart: bool) -> Increments {
         let mut increments = Increments::default();
         let deadline = self.passed_deadline().filter(|_| slot.kind.is_none());
+        let mortal = if slot.kind.is_none() { self.expired_sums() } else { Vec::new() };
         for add in self.possible(&slot.register.adds) {
             let Change::Add(amount, _) = add.change else { continue };
             let amount = i128::from(amount);
-            let has_expired = deadline.is_some_and(|last| last.at == add.at || self.saw(add, last.at));
+            let has_expired = deadline.is_some_and(|last| last.at == add.at || self.saw(add, last.at))
+                || mortal.iter().any(|sum| sum.at == add.at || add.was_sighted_in(sum.at));
             if has_expired || owed.iter().any(|reset| self.has_replaced(reset, add)) {
                 continue;
             }
@@ -89,6 +91,47 @@ impl<'a> Case<'a> {
         }
         increments.optional.sort_by_key(|amount| std::cmp::Reverse(amount.abs()));
         increments
+    }
+
+    /// The increments whose sums had a deadline, if all deadlines of a key that is only counted have passed.
+    fn expired_sums(&self) -> Vec<&'a Write> {
+        let facts = self.subject.facts;
+        let string = &facts.string;
+        let is_only_counted = string.len() == string.adds.len() && facts.evictions.is_empty();
+        let lives = Vec::from_iter(self.earlier(&facts.renewals));
+        if lives.is_empty() || !is_only_counted || !lives.iter().all(|life| self.is_past(life, self.read.at))
+        {
+            return Vec::new();
+        }
+        let setters = Vec::from_iter(self.earlier(&string.adds).filter(|add| add.ttl().is_some()));
+        let had_deadline =
+            |sum: &&Write| setters.iter().any(|setter| setter.at == sum.at || setter.was_sighted_in(sum.at));
+        self.owed(&string.adds).filter(had_deadline).collect()
+    }
+
+    /// The increments that a sum has certainly counted: each amount exceeds all smaller ones together, so only one choice fits.
+    pub fn parts_of(&self, sum: i64) -> Vec<&'a Write> {
+        let string = &self.subject.facts.string;
+        let amount_of = |add: &'a Write| match add.change {
+            Change::Add(amount, _) => Some((i128::from(amount), add)),
+            _ => None,
+        };
+        let mut amounts = Vec::from_iter(self.earlier(&string.adds).filter_map(amount_of));
+        amounts.sort_by_key(|(amount, _)| std::cmp::Reverse(*amount));
+        let mut smaller: i128 = amounts.iter().map(|(amount, _)| amount).sum();
+        let mut rest = i128::from(sum);
+        let mut parts = Vec::new();
+        for (amount, add) in amounts {
+            smaller -= amount;
+            if amount <= smaller.max(0) {
+                return Vec::new();
+            }
+            if amount <= rest {
+                rest -= amount;
+                parts.push(add);
+            }
+        }
+        if rest == 0 && string.puts.is_empty() && self.steps.get() > 0 { parts } else { Vec::new() }
     }
 
     /// A write or a delete replaces the increments that its node has seen. A removal takes only those that its node shows.

@@ -150,8 +150,11 @@ impl<'a> Case<'a> {
         }
         let is_removal = !self.is_put_of(slot, winner) && (winner.is_observed || slot.kind.is_some());
         let rule = if is_removal {
-            // A node does not remove what it takes for expired, and a renewal can bring that back.
-            let was_shown = self.saw(loser, winner.at) && !self.may_have_been_hidden(loser, winner);
+            // Only `DEL` of a string removes what its node takes for expired. Otherwise a renewal can bring that back.
+            let is_logout =
+                winner.ends_expired && slot.kind.is_none() && self.subject.facts.evictions.is_empty();
+            let was_shown =
+                self.saw(loser, winner.at) && (is_logout || !self.may_have_been_hidden(loser, winner));
             was_shown.then_some(if slot.kind.is_some() { Rule::Elements } else { Rule::LastWriter })
         } else {
             let is_void =

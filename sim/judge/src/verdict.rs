@@ -9,11 +9,13 @@ use bytes::Bytes;
 use crate::case::{Breach, Case, Ruling, Subject, quoted};
 use crate::cluster::Cluster;
 use crate::history::{Action, Change, Found, History, Policy};
-use crate::keys::{KeyFacts, Keys, Kind, Read, Register, Seen};
+use crate::keys::{KeyFacts, Keys, Kind, Read, Register, Seen, Write};
 use crate::names::{Limit, LimitSet, Rule};
 use crate::network::NEVER;
-use crate::space;
+use crate::redis::number;
 use crate::values::Slot;
+use crate::violation::Violation;
+use crate::{copies, space};
 
 /// The number of writes that the rules may look at for one read. A final read may look at this many for each write of its key.
 const STEPS_MAX: usize = 4_000;
@@ -32,23 +34,8 @@ pub struct Verdict {
     pub violations: Vec<Violation>,
     /// The number of reads that each limit has excused.
     pub limits: BTreeMap<Limit, u64>,
-    /// The reads of each policy and type.
+    /// The reads of each policy and type, and the majority reads.
     pub shares: BTreeMap<&'static str, Share>,
-}
-
-/// An answer that breaks a promise.
-#[derive(Clone, Debug, PartialEq, Eq)]
-pub struct Violation {
-    /// The promise.
-    pub rule: Rule,
-    /// The time of the answer.
-    pub at: Duration,
-    /// The node that gave it.
-    pub node: usize,
-    /// The key, if it is about one.
-    pub key: Option<Bytes>,
-    /// The answer, and why it is wrong.
-    pub text: String,
 }
 
 /// Numbers of reads.
@@ -85,6 +72,7 @@ pub fn judge(history: &History) -> Verdict {
         let unknown_since = keys.unknown_since.into_iter().chain(facts.unknown_since).min();
         verdict.judge_key(&subject, unknown_since.unwrap_or(NEVER));
     }
+    verdict.violations.extend(history.operations.iter().filter_map(|it| copies::judge(&cluster, it)));
     verdict.judge_space(history, &cluster, &keys);
     verdict.violations.sort_by_key(|violation| violation.at);
     verdict
@@ -156,9 +144,13 @@ impl Verdict {
             Decision::Wrong(_) => true,
             Decision::Open => false,
         };
-        let share = self.shares.entry(share_name(subject, read)).or_default();
-        share.judged += u64::from(is_judged);
-        share.excused += u64::from(!is_judged);
+        for name in
+            [share_name(subject, read)].into_iter().chain(read.is_majority.then_some("majority_reads"))
+        {
+            let share = self.shares.entry(name).or_default();
+            share.judged += u64::from(is_judged);
+            share.excused += u64::from(!is_judged);
+        }
     }
 
     /// Judges the last refusal of each node.
@@ -257,12 +249,25 @@ fn note_sightings(subject: &Subject<'_>, read: &Read) {
         if let (Some(put), None) = (sources.next(), sources.next())
             && case.steps.get() > 0
         {
-            let mut sightings = put.sightings.borrow_mut();
-            // The last one may be that of a pop, which removes what it has read.
-            sightings.truncate(SIGHTINGS_MAX - 1);
-            sightings.push(read.at);
+            note_sighting(put, read);
         }
     }
+    if let Seen::String(Found::Values(values)) = &read.seen
+        && let [sum] = &values[..]
+        && !read.is_majority
+        && !subject.facts.renewals.is_empty()
+    {
+        for add in number(sum).map(|sum| case.parts_of(sum)).unwrap_or_default() {
+            note_sighting(add, read);
+        }
+    }
+}
+
+fn note_sighting(write: &Write, read: &Read) {
+    let mut sightings = write.sightings.borrow_mut();
+    // The last one may be that of a pop, which removes what it has read.
+    sightings.truncate(SIGHTINGS_MAX - 1);
+    sightings.push(read.at);
 }
 
 /// The type whose whole content an answer shows; `Some(None)` for the string.

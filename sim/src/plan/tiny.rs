@@ -3,6 +3,7 @@
 //! Other random runs spread their faults over many keys. Here all of them meet the same key, so rare pairs of faults are
 //! frequent. A story is a few episodes with random steps in between, written in the language of scenarios.
 
+mod contest;
 mod majorities;
 pub(super) mod of_bytes;
 mod returns;
@@ -66,7 +67,9 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
     // With a credit, nodes also retire origins after four starts.
     config.extend(rng.chance(60).then(|| format!(", stream_credit: {}", rng.pick(&[1, 4000]))));
     config.extend((partitions > 0).then(|| format!(", placement: [=1x{replicas}]")));
-    let majority = TinyStory::majority_episode(seed, nodes.len()).filter(|_| commands.is_none());
+    let is_contest = commands.is_none() && partitions == 0 && contest::is_drawn(seed, nodes.len());
+    let majority =
+        TinyStory::majority_episode(seed, nodes.len()).filter(|_| commands.is_none() && !is_contest);
     let has_cache = majority.is_some_and(|episode| episode.has_cache);
     config.extend(has_cache.then_some(", cache_limits: [page/=64KiB]"));
     let head = format!(
@@ -74,7 +77,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
          network: {{ delay: {} }}\nclocks: {{ granularity: {} }}\ntimeline:\n",
         nodes.join(" "),
         rng.pick(&["1ms..5ms", "1ms..5ms", "5ms..60ms"]),
-        rng.pick(if has_cache { &["100ms", "100ms"] } else { &["1ms", "100ms"] }),
+        rng.pick(if has_cache || is_contest { &["100ms", "100ms"] } else { &["1ms", "100ms"] }),
     );
     let faults = rng.shuffled(&RARE_FAULTS)[..rng.number(0, 3) as usize].to_vec();
     let (off, left) = Default::default();
@@ -92,6 +95,12 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         writes: 0,
         commands,
     };
+    if is_contest {
+        story.contest();
+        let mut run = story.into_run();
+        run.set_policy(contest::FORKED, &format!("history:{}", strategy.name()));
+        return run;
+    }
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {
         story.play(TinyStory::young_survivor);
     }
@@ -111,9 +120,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         story.play(TinyStory::mend);
         story.play(episode.steps);
     }
-    story.mend("");
-    let mut run =
-        parse("random-tiny.yaml", &story.text).unwrap_or_else(|error| panic!("{error}\n{}", story.text));
+    let mut run = story.into_run();
     if let Some(strategy) = majority.and_then(|episode| episode.strategy) {
         run.set_policy("log/", &format!("history:{}", strategy.name()));
     }
@@ -139,6 +146,11 @@ struct TinyStory {
 }
 
 impl TinyStory {
+    fn into_run(mut self) -> Scenario {
+        self.mend("");
+        parse("random-tiny.yaml", &self.text).unwrap_or_else(|error| panic!("{error}\n{}", self.text))
+    }
+
     fn say(&mut self, step: &str) {
         self.text += &format!("  - {}ms {step}\n", self.now);
     }
@@ -171,7 +183,7 @@ impl TinyStory {
         self.rng.shuffled(self.nodes).into_iter().find(|other| *other != node).expect("there are two nodes")
     }
 
-    /// A value that no other write has. The check of cells reads puts and increments from its bits.
+    /// A value that no other write has. The judge reads puts and increments from the bits of a sum.
     fn value(&mut self) -> u64 {
         self.writes += 1;
         u64::from(self.writes) << 40

@@ -237,3 +237,13 @@ fn only_a_node_without_peers_starts_a_counter_again_by_its_wrong_clock() {
         .needs(Limit::EarlyZero);
     story.add(C, 1).settle().get(A, "1").breaks(Rule::Sum);
 }
+
+#[test]
+fn only_a_removed_node_patches_a_new_value_and_only_without_evidence() {
+    let story = Story::new(Policy::History(Strategy::LocalOverNetwork)).put_on(A, "old", 3).isolate(C);
+    let story = story.write(C, Change::Patch(0, bytes("X")), 1).event(Event::Removed(C));
+    let story = story.delete(A).put(A, "new").settle().get(A, "Xew");
+
+    story.clone().breaks(Rule::Edits);
+    story.without_evidence().needs(Limit::OldPatch);
+}

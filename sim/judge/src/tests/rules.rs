@@ -116,6 +116,84 @@ fn the_larger_side_wins_a_vote_unless_age_decides() {
 }
 
 #[test]
+fn equal_values_share_their_votes_among_three_rivals() {
+    let stored = Outcome::Stored { stamp: Some(Stamp(7, 1)), copies: 1, is_majority: false };
+    let apart = Event::Cuts(vec![(A, B), (A, C), (B, A), (B, C), (C, A), (C, B)]);
+    let write = |story: Story, (node, value)| {
+        story.write_with(node, Change::Put(bytes(value), Lifetime::Forever), Context::None, stored)
+    };
+    let ending = |last| {
+        [(A, "red"), (B, "blue"), (C, last)]
+            .into_iter()
+            .fold(Story::lww().event(apart.clone()), write)
+            .settle()
+    };
+
+    ending("blue").get(A, "blue").passes();
+    ending("blue").get(A, "red").breaks(Rule::Vote);
+    ending("green").get(A, "red").passes();
+    ending("green").get(A, "green").breaks(Rule::Vote);
+}
+
+#[test]
+fn an_answer_counts_only_the_nodes_that_its_write_can_have_reached() {
+    Story::lww().isolate(C).put_on(A, "v", 2).get(A, "v").passes();
+    Story::lww().isolate(C).put_on(A, "v", 3).breaks(Rule::Durable);
+}
+
+#[test]
+fn a_del_also_ends_a_value_that_has_expired_only_at_its_node() {
+    let story = Story::lww().put_for(A, "ann", 10).get(B, "ann").isolate(A).renew(B, seconds(900)).wait(20);
+    let story = story.redis(A, "DEL k", Reply::Integer(0)).settle();
+
+    story.clone().get(B, "").passes();
+    story.get(B, "ann").breaks(Rule::StaysDeleted);
+}
+
+#[test]
+fn an_increment_that_was_shown_with_a_deadline_ends_with_it() {
+    let sum = |story: Story, node, sum: &str| {
+        let mut story = story;
+        let increment = story.history.operations.last().expect("an increment").clone();
+        story.history.operations.push(Operation {
+            node,
+            action: Action::Sum(bytes("k"), bytes(sum)),
+            ..increment
+        });
+        story
+    };
+    let story = sum(Story::lww().write(A, Change::Add(1, seconds(20)), 1), A, "1");
+    let story = sum(story.add(C, 4), C, "5").isolate(C).renew(A, seconds(30)).wait(60).settle();
+
+    story.clone().get(C, "").passes();
+    story.get(C, "4").breaks(Rule::Sum);
+}
+
+#[test]
+fn a_value_stands_beside_none_that_its_ancestors_have_replaced() {
+    let replace = |story: Story, value| {
+        let read = Context::Read(story.history.operations.len() - 1);
+        let stored = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
+        story.write_with(A, Change::Put(bytes(value), Lifetime::Forever), read, stored)
+    };
+    let story = Story::new(Policy::Siblings).put(A, "one").get(A, "one");
+    let story = replace(replace(story, "two").get(A, "two"), "three");
+
+    story.clone().get(A, "three").passes();
+    story.get(B, "one three").breaks(Rule::ContextReplaces);
+}
+
+#[test]
+fn a_patch_that_has_missed_a_delete_leaves_the_new_value_alone() {
+    let story = Story::new(Policy::History(Strategy::LocalOverNetwork)).put_on(A, "old", 3).isolate(C);
+    let story = story.write(C, Change::Patch(0, bytes("X")), 1).delete(A).put(A, "new").settle();
+
+    story.clone().get(A, "new").passes();
+    story.clone().get(A, "Xew").breaks(Rule::Edits);
+    story.get(A, "Xyz").breaks(Rule::OnlyWritten);
+}
+
+#[test]
 fn two_writers_that_race_on_the_larger_side_beat_a_stale_edit() {
     let cut =
         Story::new(NETWORK).with(|settings| settings.delivery_time = std::time::Duration::from_millis(1500));
