@@ -73,7 +73,7 @@
 
 - id: gap-orphans-unseen-writes
   class: hard
-  hunt: mixed
+  scenario: job_of_a_removed_member_outlasts_the_evidence
   effect: The job of a removed member is orphaned once its queue has used up its evidence.
   edits:
     - file: src/protocol/gc/resync/answers.rs

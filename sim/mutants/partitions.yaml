@@ -256,7 +256,7 @@
 
 - id: departs-without-comparison
   class: hard
-  hunt: partitions
+  scenario: patch_of_a_removed_member_that_leaves
   effect: A node drops the only copy of a truncated value on which a patch depends.
   edits:
     - file: src/node/sync/last_comparison.rs

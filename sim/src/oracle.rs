@@ -22,7 +22,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use reknit::internals::model::{
-    Dot, DotSet, Entry, Key, PartitionId, Placement, Policies, Request, Stamp, Version, WallTime,
+    Condition, Dot, Entry, Key, PartitionId, Placement, Policies, Policy, Request, Stamp, Version, WallTime,
 };
 use reknit::internals::node::{Event, Level};
 use reknit::internals::protocol::Message;
@@ -30,17 +30,13 @@ use reknit::internals::protocol::wire::message::{
     Data, Durable, Pull, Push, ReadReply, Repair, StepEnd, StepPart,
 };
 
-use crate::check::cells::CellChecker;
+use crate::check::cells::is_cell;
 use crate::check::clock::ClockBounds;
-use crate::check::counters::CounterChecker;
+use crate::check::concurrent::ConcurrentVersions;
 use crate::check::facts::{Facts, Floor, KeyNo, NodeNo};
-use crate::check::histories::HistoryChecker;
 use crate::check::no_invention::{ClockQuality, KeyOperation};
-use crate::check::orphans::OrphanChecker;
 use crate::check::promises::{CONV, LOG};
-use crate::check::siblings::{self, SiblingChecker};
 use crate::check::{Finding, Site, Violation};
-use crate::referee::shares::JudgedShares;
 use tally::{CountedEvent, Tally};
 
 /// Identifies one client operation of a run.
@@ -56,15 +52,12 @@ pub struct Oracle {
     /// The rules and the partition whose keys are judged. Without it, all keys are.
     scope: Option<(Arc<Placement>, PartitionId)>,
     facts: Facts,
-    histories: HistoryChecker,
-    siblings: SiblingChecker,
-    counters: CounterChecker,
-    cells: CellChecker,
-    orphans: OrphanChecker,
+    policies: Policies,
+    concurrent: ConcurrentVersions,
     /// Operations on keys under the default conflict policy.
     ops: BTreeMap<OpId, ClientOp>,
-    /// Open writes to keys with histories or siblings.
-    multi_version_writes: BTreeMap<OpId, MultiVersionWrite>,
+    /// Open writes to keys whose versions have no order, each with the event that it counts as.
+    unordered_writes: BTreeMap<OpId, Option<CountedEvent>>,
     clock_bounds: Option<ClockBounds>,
     /// Incremented whenever a node may have lost durable versions: its disk was replaced, or a resync began or ended.
     /// If this number changes during an operation, the reply is not compared with what the node held before.
@@ -79,11 +72,10 @@ pub struct Oracle {
     violations: Vec<Violation>,
     /// Violations reported so far by promise, node and key. Each is reported once.
     reported: BTreeSet<(&'static str, Option<NodeNo>, Option<KeyNo>)>,
-    /// Keys outside the checks of cells and counters that clients have incremented or given a new deadline. Their versions
+    /// Further keys that clients have incremented or given a new deadline. Their versions
     /// have no order, so only their convergence is judged.
     unordered: BTreeSet<KeyNo>,
     tally: Tally,
-    shares: JudgedShares,
     /// The latest timestamp, in milliseconds, of any version that can be garbage-collected. A node that
     /// garbage-collects the version remembers its timestamp as the GC watermark of a whole group of keys.
     latest_collectable: u64,
@@ -96,8 +88,7 @@ struct ClientOp {
     key: KeyNo,
     operation: KeyOperation,
     state: OpState,
-    invoked_at: Duration,
-    /// The floor of the key at the node when the operation was invoked. A late reply may show this state.
+    /// The floor of the key at the node when the operation was invoked.
     floor: Floor,
     /// The latest timestamp that the node held when the operation was invoked.
     stamp: Stamp,
@@ -121,16 +112,6 @@ enum OpState {
     Answered,
 }
 
-/// A write to a key with a history or siblings.
-#[derive(Debug)]
-struct MultiVersionWrite {
-    node: NodeNo,
-    key: Key,
-    /// Dots that the client had seen, if its request says so.
-    seen_by_client: Option<DotSet>,
-    durability_epoch: u32,
-}
-
 /// Time and place of an observation.
 #[derive(Clone, Copy)]
 struct Sighting {
@@ -145,52 +126,31 @@ impl Oracle {
         Oracle::default()
     }
 
-    /// Sets the greatest error of the run's wall clocks. Needed to judge expiry and most timestamps.
+    /// Sets the greatest error of the run's wall clocks. Needed to judge most timestamps.
     pub fn set_clock_bounds(&mut self, bounds: ClockBounds) {
         self.clock_bounds = Some(bounds);
     }
 
-    /// Sets which keys have histories or siblings.
+    /// Sets which keys have counters, histories or siblings.
     pub fn set_policies(&mut self, policies: Policies) {
-        self.siblings.set_policies(policies.clone());
-        self.cells.set_policies(policies.clone());
-        self.counters.set_policies(policies.clone());
-        self.histories.set_policies(policies);
+        self.policies = policies;
     }
 
     /// A client sends a request to a node. Ignores requests that are not about a key.
-    pub fn invoked(&mut self, at: Duration, op: OpId, node: &str, request: &Request) {
-        self.orphans.invoked(op.0, request);
+    pub fn invoked(&mut self, op: OpId, node: &str, request: &Request) {
         let Some((key, operation)) = key_operation(request) else { return };
-        if CellChecker::applies_to(key) {
-            return self.cells.submitted(op.0, node, key, request);
-        }
-        let is_unordered = match request {
-            Request::Add { .. } => !self.counters.applies_to(key),
-            Request::AddDecimal { .. } | Request::Expire { .. } => true,
-            _ => false,
-        };
-        if is_unordered {
-            self.unordered.insert(self.facts.key_number(key));
-        }
-        if self.counters.applies_to(key) {
-            return self.counters.submitted(op.0, node, request);
-        }
-        if self.histories.applies_to(key) || self.siblings.applies_to(key) {
-            match self.histories.applies_to(key) {
-                true => self.histories.submitted(request),
-                false => self.siblings.submitted(request),
+        if !self.has_order(key) {
+            let policy = self.policies.of(key);
+            if keeps_values(policy) {
+                self.concurrent.submitted(request);
             }
-            if operation != KeyOperation::Get || matches!(request, Request::Patch { .. }) {
-                let write = MultiVersionWrite {
-                    node: self.facts.node_number(node),
-                    key: key.clone(),
-                    seen_by_client: siblings::seen_by_client(request),
-                    durability_epoch: self.durability_epoch,
-                };
-                self.multi_version_writes.insert(op, write);
+            if !matches!(request, Request::Get { .. } | Request::Read { .. }) {
+                self.unordered_writes.insert(op, counted_as(policy, request));
             }
             return;
+        }
+        if matches!(request, Request::Add { .. } | Request::AddDecimal { .. } | Request::Expire { .. }) {
+            self.unordered.insert(self.facts.key_number(key));
         }
         let (node, key) = (self.facts.node_number(node), self.facts.key_number(key));
         self.facts.key_mut(key).submitted.submit(&operation);
@@ -199,7 +159,6 @@ impl Oracle {
             key,
             operation,
             state: OpState::Open,
-            invoked_at: at,
             floor: self.facts.floor(node, key),
             stamp: self.facts.node(node).stamp,
             durability_epoch: self.durability_epoch,
@@ -212,7 +171,6 @@ impl Oracle {
     /// Sets the latest time that a node's wall clock showed during an operation. Called just before
     /// [`Oracle::answered`].
     pub fn set_wall(&mut self, op: OpId, wall: WallTime) {
-        self.cells.set_wall(op.0, wall);
         if let Some(client_op) = self.ops.get_mut(&op) {
             client_op.wall = Some(wall);
         }
@@ -220,7 +178,7 @@ impl Oracle {
 
     /// No reply will come: the outcome of the operation stays unknown.
     pub fn lost(&mut self, op: OpId) {
-        self.multi_version_writes.remove(&op);
+        self.unordered_writes.remove(&op);
         if let Some(client_op) = self.ops.get_mut(&op).filter(|client_op| client_op.state == OpState::Open) {
             client_op.state = OpState::Lost;
             if client_op.operation != KeyOperation::Get {
@@ -232,7 +190,6 @@ impl Oracle {
     /// A node sends a message. All versions in the message, and all that it lists as held, count as durable on that
     /// node.
     pub fn sent(&mut self, at: Duration, from: &str, message: &Message) {
-        self.orphans.sent(message);
         match message {
             Message::Push(Push { entries }) => {
                 self.tally.add_many(CountedEvent::EntryPushed, entries.len());
@@ -265,13 +222,7 @@ impl Oracle {
                 self.observe_entries(at, from, entries);
             }
             Message::Evidence(part) => self.facts.note_evidence(&part.keys),
-            Message::VoteRequest(request) => {
-                self.tally.add(CountedEvent::VoteRequest);
-                if self.judges(&request.key) {
-                    let key = self.facts.key_number(&request.key);
-                    self.facts.key_mut(key).voted.insert(request.pair);
-                }
-            }
+            Message::VoteRequest(_) => self.tally.add(CountedEvent::VoteRequest),
             Message::SyncOpen(_)
             | Message::SyncEqual(_)
             | Message::ReadRequest(_)
@@ -317,7 +268,6 @@ impl Oracle {
     fn observe_pull(&mut self, from: &str, Pull { seen, .. }: &Pull) {
         let node = self.facts.node_number(from);
         let facts = self.facts.node_mut(node);
-        facts.pulled.clone_from(seen.told());
         let mut ranges = seen.told().clone();
         ranges.restore(0, &facts.pulled_ranges);
         facts.pulled_ranges = ranges;
@@ -331,57 +281,31 @@ impl Oracle {
             if !self.judges(key) {
                 continue;
             }
-            if CellChecker::applies_to(key) {
-                self.cells.observed(key, version);
-                self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
-            } else if self.counters.applies_to(key) {
-                self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
-            } else if self.histories.applies_to(key) || self.siblings.applies_to(key) {
-                self.observe_multi_version(sighting, from, key, version);
-            } else {
+            if self.has_order(key) {
                 let version = self.observe(sighting, key, version);
                 self.facts.claim(node, version);
+            } else {
+                self.observe_unordered(sighting, key, version);
             }
         }
     }
 
-    /// A message shows a version of a key with a history or siblings.
-    fn observe_multi_version(&mut self, sighting: Sighting, from: &str, key: &Key, version: &Version) {
+    /// A message or a disk shows a version of a key without an order.
+    fn observe_unordered(&mut self, sighting: Sighting, key: &Key, version: &Version) {
         self.latest_collectable = self.latest_collectable.max(version.stamp.millis);
-        let (is_history, is_corrupt) = (self.histories.applies_to(key), self.is_corrupt(sighting.node, key));
-        self.siblings.fastest_clock = self.fastest_clock(sighting.at);
-        let finding = match (is_history, is_corrupt) {
-            (true, false) => self.histories.observed(from, key, version),
-            (false, false) => self.siblings.observed(from, key, version),
-            // The node may send the version from memory, which does not show that its record is intact.
-            (true, true) => None,
-            (false, true) => {
-                self.siblings.add_version(key, version);
-                None
-            }
-        };
-        self.report_findings(sighting, finding);
+        if keeps_values(self.policies.of(key)) {
+            let finding = self.concurrent.observed(key, version);
+            self.report_findings(sighting, finding);
+        }
+    }
+
+    /// Whether one version of a key beats all others, as long as no client increments it.
+    fn has_order(&self, key: &Key) -> bool {
+        self.policies.of(key) == Policy::Lww && !is_cell(key)
     }
 
     fn judges(&self, key: &Key) -> bool {
         self.scope.as_ref().is_none_or(|(rules, partition)| rules.partition_of(key.as_bytes()) == *partition)
-    }
-
-    fn is_corrupt(&mut self, node: NodeNo, key: &Key) -> bool {
-        let key = self.facts.key_number(key);
-        self.facts.node(node).corrupt.contains(&key)
-    }
-
-    /// A node without data starts after the others. It may write concurrently with transactions whose ancestors were
-    /// truncated.
-    pub fn joined_late(&mut self) {
-        self.histories.resync_began();
-    }
-
-    /// A node left the cluster or was removed, or others believe so.
-    pub fn departed(&mut self) {
-        self.counters.departed();
-        self.cells.departed();
     }
 
     /// A node restarts from its own disk.
@@ -394,20 +318,16 @@ impl Oracle {
     pub fn logged(&mut self, at: Duration, node: &str, event: &Event) {
         match event.name {
             "resync" => {
-                self.histories.was_outside(node);
                 let node = self.facts.node_number(node);
                 self.facts.begin_resync(node);
-                self.cells.may_lose_versions();
                 self.durability_epoch += 1;
                 self.tally.add(CountedEvent::Resync);
-                self.facts.resyncs_since_return.iter_mut().for_each(|count| *count += 1);
             }
             "forgotten-returned" => {
-                self.facts.resyncs_since_return.get_or_insert(0);
+                self.facts.has_removed_returned = true;
                 self.facts.is_return_unsettled = true;
             }
             "resynced" | "resync-left" => self.end_resync(node),
-            "record-lost" => self.cells.record_lost(&event.text),
             "garbage-collected" => self.tally.add(CountedEvent::Collection),
             "history-truncated" => self.tally.add(CountedEvent::Truncation),
             _ => {}
@@ -422,7 +342,6 @@ impl Oracle {
     fn end_resync(&mut self, node: &str) {
         let node = self.facts.node_number(node);
         if std::mem::take(&mut self.facts.node_mut(node).is_resyncing) {
-            self.cells.may_lose_versions();
             self.durability_epoch += 1;
         }
     }
@@ -491,6 +410,25 @@ impl Oracle {
     fn is_new(&mut self, code: &'static str, node: Option<NodeNo>, key: Option<KeyNo>) -> bool {
         let is_judged = code == CONV || key.is_none_or(|key| !self.unordered.contains(&key));
         is_judged && self.violations.len() < VIOLATIONS_MAX && self.reported.insert((code, node, key))
+    }
+}
+
+/// Whether each version under a policy has the very bytes of its client's write.
+fn keeps_values(policy: Policy) -> bool {
+    matches!(policy, Policy::Siblings | Policy::History(_))
+}
+
+/// The rare event that a write of a key without an order is.
+fn counted_as(policy: Policy, write: &Request) -> Option<CountedEvent> {
+    match (policy, write) {
+        (Policy::History(_), _) => Some(CountedEvent::Transaction),
+        (
+            Policy::Siblings,
+            Request::Put { condition: Condition::Saw(_), .. }
+            | Request::Delete { condition: Condition::Saw(_), .. },
+        ) => Some(CountedEvent::WriteWithToken),
+        (Policy::Siblings, _) => Some(CountedEvent::SiblingAdded),
+        (Policy::Lww | Policy::Counter, _) => None,
     }
 }
 

@@ -144,7 +144,7 @@ check: [get everywhere k is v]
 fn a_failure_with_another_signature_is_not_shrunk() {
     let scenario = parsed(LONG);
 
-    assert!(shrink(&scenario, 1, WorldKind::Fast, "DUR/reply", Duration::from_secs(5)).unwrap().is_none());
+    assert!(shrink(&scenario, 1, WorldKind::Fast, "ORD/reply", Duration::from_secs(5)).unwrap().is_none());
 }
 
 #[test]

@@ -1,6 +1,6 @@
 about: >
   A backup holds a counter that a peer has continued since. Its resync must keep the increments.
-seed: 4
+seed: 99
 
 cluster:
   nodes: [a, b, c]

@@ -35,3 +35,6 @@ timeline:
   - 2s add a cell/limit 16
   - 2.01s add c cell/limit 512 ttl=448.8ms
   - 2.01s add d cell/limit 8
+
+check:
+  - get everywhere cell/limit is 8

@@ -13,5 +13,10 @@ clocks:
   b: { skew: -200s, granularity: 1ms, drift: 0ppm }
 
 timeline:
-  - 1s add b cell/n 1 ttl=80s
-  - 1s add a cell/n 2
+  - 4s isolate b
+  - 4s add b cell/n 1 ttl=80s
+  - 4s add a cell/n 2
+  - 4.1s heal
+
+check:
+  - get everywhere cell/n is 2

@@ -32,3 +32,6 @@ timeline:
   - 2.1s put b h/2 v9.1
   - 2.1s put d c/2 +2
   - 7.1s put c c/2 +9
+
+check:
+  - get everywhere c/2 is 20

@@ -1,6 +1,6 @@
 about: >
   A removed node has deleted a key and written it again. Without evidence, its write is orphaned on its return, and the key
-  is absent. DUR missed the delete, which that write had replaced.
+  is absent.
 
 cluster:
   nodes: a b c

@@ -1,7 +1,7 @@
 about: >
   A key is deleted without evidence. The new node d imports its value, and a resync removes it.
   A second import must not restore the value before d has learned that the cluster has seen it.
-seed: 2
+seed: 4
 
 cluster:
   nodes: [a, c]
@@ -32,3 +32,6 @@ timeline:
   - 2.2s import d
   - 2.3s import d
   - 3.3s skew a -1s
+
+check:
+  - get everywhere h/3 is absent

@@ -1,6 +1,6 @@
 about: >
   Sweepers wrote probes for one collection before and after nodes returned from snapshots. The stamps of probes have no time, so the
-  later probe ranked lower, and the check DUR took that for a lost write. A probe holds nothing that could be lost.
+  later probe ranked lower, which ORD must not take for a lost write. A probe holds nothing that could be lost.
 name: probe_after_a_collected_probe
 seed: 133
 

@@ -1,6 +1,6 @@
 about: >
-  Shrunk from seed 15806031 of random-placement. a starts on a copy of b's disk while b is cut off, and so removes b as its old
-  name. b has handed nothing off. COUNT demanded the increment that only this removed member had. Its other writes must stay.
+  a starts on a copy of b's disk while b is cut off, and so removes b as its old
+  name. b has handed nothing off. The increment that only this removed member had may be lost. Its other writes must stay.
 seed: 15806031
 
 cluster:

@@ -1,7 +1,7 @@
 about: >
   Node a waits until b confirms a sibling, and b deletes it without having received it. Both collect the tombstone. Node a must
   not push the sibling again. The story repeats this ten times, because it needs the right losses.
-seed: 2
+seed: 1
 
 cluster:
   nodes: a b

@@ -1,6 +1,5 @@
 about: >
-  Node b deletes a sibling and collects the delete while it is alone. No message had shown that b held the sibling, so `SIB` did
-  not know what the delete replaced. Found by seed 8952631.
+  Node b deletes a sibling and collects the delete while it is alone.
 seed: 8952631
 
 cluster:

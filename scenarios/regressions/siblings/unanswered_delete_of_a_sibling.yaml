@@ -1,6 +1,6 @@
 about: >
   A delete of a sibling waits for the only other replica, which is then removed. The node garbage-collects the delete before any
-  message or reply has shown it. SIB took the value for lost.
+  message or reply has shown it.
 
 cluster:
   nodes: a b c

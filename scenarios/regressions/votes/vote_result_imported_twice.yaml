@@ -1,6 +1,5 @@
 about: >
-  Two nodes import a vote result whose origin is retired, and each gives it a new dot. The check VOTE counted these copies as
-  further votes. Found by seed 14740498.
+  Two nodes import a vote result whose origin is retired, and each gives it a new dot.
 seed: 2
 
 cluster:

@@ -1,4 +1,4 @@
-//! ABSENT, LIST, MIRROR, ATOM and TTL: the answers that clients get from a store.
+//! ABSENT, LIST, MIRROR and ATOM: the answers that clients get from a store.
 //!
 //! A key that changes during a call has many right answers. The others have one, which the [`Census`]es before and after
 //! the call determine. Values with a deadline are judged only by that deadline, because the clocks of nodes differ.
@@ -16,7 +16,7 @@ use reknit::internals::protocol::conflict::view;
 
 use super::Finding;
 use super::census::{CallScope, Census};
-use super::promises::{ABSENT, ALIVE, ATOM, LIST, MIRROR, REPLY, TTL};
+use super::promises::{ABSENT, ALIVE, ATOM, LIST, MIRROR, REPLY};
 use super::version_text::ValueText;
 use crate::scenario::calls::CallKind;
 
@@ -225,13 +225,18 @@ impl JudgedCall<'_> {
         Some(Finding::of_key(LIST, &pair[1].0, format!("listed this key after {}", pair[0].0)))
     }
 
+    /// Checks that the changes have no expired value. The judge sees only reads and listings.
     fn judge_deadlines(&self, shown: &Shown) -> Option<Finding> {
-        let now = self.slowest_clock?;
+        let now = self.slowest_clock.filter(|_| matches!(self.kind, CallKind::Watch { .. }))?;
         shown.delivered.iter().find_map(|(key, state)| {
             let ShownState::Values(values) = state else { return None };
             let value = values.iter().find(|value| value.expires_at.is_some_and(|at| at <= now))?;
             let (verb, value, late) = (self.kind.verb(), ValueText(&value.bytes), now - value.expires_at?);
-            Some(Finding::of_key(TTL, key, format!("{verb} returned {value} {late} ms after it had expired")))
+            Some(Finding::of_key(
+                MIRROR,
+                key,
+                format!("{verb} returned {value} {late} ms after it had expired"),
+            ))
         })
     }
 

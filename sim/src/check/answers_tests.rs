@@ -115,7 +115,6 @@ fn a_listing_has_the_keys_that_existed_throughout_once_and_in_order() {
     for wrong in ["a=1", "b=1 a=1", "a=1 a=1 b=1", "a=1 b=1 d=1"] {
         assert_eq!(told(&LISTING, disks, wrong), Some("LIST"), "{wrong}");
     }
-    assert_eq!(told(&LISTING, disks, "a=1 b=1 x=expired"), Some("TTL"));
 }
 
 #[test]
@@ -133,6 +132,7 @@ fn a_current_mirror_equals_the_store() {
     assert_eq!(told(&watch, ["a=1"; 2], "a=1"), None);
     assert_eq!(told(&watch, ["a=1"; 2], "a=1 collected=1"), Some("MIRROR"));
     assert_eq!(told(&watch, ["a=22"; 2], "a=1"), Some("MIRROR"));
+    assert_eq!(told(&watch, ["a=1"; 2], "a=1 x=expired"), Some("MIRROR"));
     let behind = CallAnswer::Keys(Shown { is_complete: false, ..keys("") });
     assert_eq!(judged(&watch, &[], ["a=1"; 2], &behind), None);
     let partial = CallAnswer::Keys(Shown { is_complete: false, ..keys("a=1") });

@@ -1,8 +1,8 @@
-//! HLC and TTL: timestamps and expiry, judged by true time and the greatest error of any wall clock.
+//! HLC: timestamps, judged by true time and the greatest error of any wall clock.
 
 use std::time::Duration;
 
-use reknit::internals::model::{Stamp, Version, WallTime};
+use reknit::internals::model::{Stamp, WallTime};
 
 /// The greatest error of any node's wall clock at any moment of the run. If the bounds are not set, the only check is
 /// that a write is later than the versions of its own key.
@@ -22,14 +22,6 @@ pub struct ClockBounds {
 const CARRY_MAX: Duration = Duration::from_secs(1);
 
 impl ClockBounds {
-    /// Whether `version` has expired at virtual time `at` even by the slowest possible clock.
-    pub fn is_expired(&self, version: &Version, at: Duration) -> bool {
-        // A slow clock may show a time before the run began. So the lag is subtracted from the wall time and not from
-        // `at`, which cannot be negative.
-        let slowest = self.epoch.after(at).0.saturating_sub(self.behind_max.as_millis() as u64);
-        version.expires_at.is_some_and(|deadline| deadline.0 <= slowest)
-    }
-
     /// The latest time that a hybrid clock can show at virtual time `at`.
     pub(crate) fn fastest(&self, at: Duration) -> WallTime {
         self.epoch.after(at + self.ahead_max + CARRY_MAX)
@@ -80,35 +72,7 @@ pub fn judge_lead(
 
 #[cfg(test)]
 mod tests {
-    use bytes::Bytes;
-    use reknit::internals::model::{Dot, Origin};
-
     use super::*;
-
-    #[test]
-    fn the_lag_of_a_clock_counts_even_if_it_shows_a_time_before_the_run() {
-        let second = Duration::from_secs;
-        let (epoch, drift_max) = (WallTime(100_000), second(60));
-        let bounds = ClockBounds { epoch, behind_max: second(30), ahead_max: second(0), drift_max };
-        let expires = |millis, at| {
-            let version = Version {
-                stamp: Stamp { millis: 75_000, counter: 0 },
-                dot: Dot { origin: Origin(1), seq: 1 },
-                author_joined: WallTime(0),
-                causality: Default::default(),
-                votes: 0,
-                vote_winner: None,
-                tombstone: false,
-                expires_at: Some(WallTime(millis)),
-                content_type: String::new(),
-                value: Bytes::new(),
-            };
-            bounds.is_expired(&version, second(at))
-        };
-
-        assert!(!expires(82_000, 4), "the slowest clock shows 74,000");
-        assert!(expires(82_000, 12));
-    }
 
     #[test]
     fn a_timestamp_far_ahead_of_its_clock_is_a_violation_unless_its_key_had_one_as_late() {

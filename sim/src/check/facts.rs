@@ -57,10 +57,6 @@ pub struct KeyFacts {
     pub submitted: SubmittedWrites,
     /// All versions observed.
     pub versions: Vec<VersionNo>,
-    /// The pairs of versions on which a node requested a vote.
-    pub(crate) voted: BTreeSet<[Dot; 2]>,
-    /// Acknowledged writes, each with the node that acknowledged it.
-    pub acked: Vec<(VersionNo, NodeNo)>,
     /// The floor of each node, by node number. Nodes after the end of the list have no floor.
     floors: Vec<Floor>,
     /// The floor that each node had before its last resync, by node number. A resync may drop versions from
@@ -68,14 +64,12 @@ pub struct KeyFacts {
     cluster_floors: Vec<Floor>,
 }
 
-/// The greatest version and the greatest tombstone of a key that were durable on a node or in the cluster. From then
-/// on, the node or the cluster must hold these versions or ones that beat them.
+/// The greatest version of a key that was durable on a node or in the cluster. From then on, the node or the cluster must hold this
+/// version or one that beats it.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Floor {
     /// The greatest version.
     pub top: Option<VersionNo>,
-    /// The greatest tombstone.
-    pub tombstone: Option<VersionNo>,
 }
 
 /// Facts about one node.
@@ -85,13 +79,8 @@ pub struct NodeFacts {
     pub(crate) collected: DotSet,
     /// The latest timestamp among the versions that the node provably held.
     pub stamp: Stamp,
-    /// The dots that the node's last pull request listed as seen.
-    pub pulled: DotSet,
-    /// Like `pulled`, but also has the ranges of retired origins that earlier pull requests contained.
+    /// The dots that the node's last pull request listed as seen, with the ranges of retired origins from earlier ones.
     pub pulled_ranges: DotSet,
-    /// The dots of all versions that the node claimed to hold. The floor alone is not enough: it has only one
-    /// version, and the order of two versions with equal timestamps may become known later.
-    pub claimed: DotSet,
     /// Keys whose record on the node's disk was corrupted and has not been read intact since. The node may
     /// claim to hold versions that were lost with the record.
     pub corrupt: BTreeSet<KeyNo>,
@@ -107,12 +96,8 @@ pub struct Facts {
     pub ever_corrupt: BTreeSet<KeyNo>,
     /// The latest time that the wall clock of its node showed during each acknowledged write.
     pub(crate) clock_of_write: BTreeMap<VersionNo, WallTime>,
-    /// The keys whose corrupt record may have had the only copy of a version.
-    pub(crate) lost_with_record: BTreeSet<KeyNo>,
-    /// The vote results that came back with an import, a backup or a clone, once for each time.
-    pub(crate) returned_votes: BTreeMap<Key, Vec<Version>>,
-    /// The number of resyncs since a removed member first returned. `None` if none has.
-    pub(crate) resyncs_since_return: Option<usize>,
+    /// Whether a removed member has ever returned.
+    pub(crate) has_removed_returned: bool,
     /// Whether a removed member has returned since all nodes last had to agree.
     pub(crate) is_return_unsettled: bool,
     /// Dots of versions that some node orphaned. No node has to keep them any more.
@@ -158,17 +143,10 @@ impl Facts {
             key: key.clone(),
             submitted: SubmittedWrites::default(),
             versions: Vec::new(),
-            voted: BTreeSet::new(),
-            acked: Vec::new(),
             floors: Vec::new(),
             cluster_floors: Vec::new(),
         });
         number
-    }
-
-    /// Numbers of all known nodes.
-    pub fn node_numbers(&self) -> impl Iterator<Item = NodeNo> + use<> {
-        (0..self.nodes.len()).map(NodeNo)
     }
 
     /// Numbers of all known keys.
@@ -255,7 +233,6 @@ impl Facts {
     /// seen, and other nodes take over that list.
     pub fn claim(&mut self, node: NodeNo, version: VersionNo) {
         if !self.ever_corrupt.contains(&self.versions[version.0].key) {
-            self.nodes[node.0].claimed.insert(self.versions[version.0].dot);
             self.raise(node, version);
         }
     }
@@ -285,7 +262,7 @@ impl Facts {
         self.claim_pulled(node);
         for key in 0..self.keys.len() {
             let Some(floor) = self.keys[key].floors.get_mut(node.0).map(std::mem::take) else { continue };
-            for version in [floor.top, floor.tombstone].into_iter().flatten() {
+            if let Some(version) = floor.top {
                 floor_mut(&mut self.keys[key].cluster_floors, node).raise(&self.versions, version);
             }
         }
@@ -350,10 +327,8 @@ impl Facts {
         let mut out = Floor::default();
         for &node in nodes {
             let of_cluster = self.keys[key.0].cluster_floors.get(node.0).copied().unwrap_or_default();
-            for floor in [self.floor(node, key), of_cluster] {
-                for version in [floor.top, floor.tombstone].into_iter().flatten() {
-                    out.raise(&self.versions, version);
-                }
+            for version in [self.floor(node, key).top, of_cluster.top].into_iter().flatten() {
+                out.raise(&self.versions, version);
             }
         }
         out
@@ -410,12 +385,8 @@ fn floor_mut(floors: &mut Vec<Floor>, node: NodeNo) -> &mut Floor {
 impl Floor {
     fn raise(&mut self, versions: &[VersionFacts], version: VersionNo) {
         let rank = &versions[version.0].rank;
-        let beats = |old: Option<VersionNo>| old.is_none_or(|old| versions[old.0].rank.loses_to(rank));
-        if beats(self.top) {
+        if self.top.is_none_or(|top| versions[top.0].rank.loses_to(rank)) {
             self.top = Some(version);
-        }
-        if rank.tombstone && beats(self.tombstone) {
-            self.tombstone = Some(version);
         }
     }
 }

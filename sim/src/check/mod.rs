@@ -1,4 +1,5 @@
-//! Checks of the promises that a cluster makes. [`promises`] lists them with their codes.
+//! The invariants of disks and messages, and the checks of calls. [`promises`] lists them with their codes. The answers about
+//! a key as a whole are left to [`reknit_judge`].
 //!
 //! Most checks judge [`facts`], which only the [`crate::oracle`] gathers; the others read a disk or a message
 //! directly. A check never raises a false alarm: if the facts do not prove a violation, it reports nothing.
@@ -6,7 +7,7 @@
 //! Each check has a unit test with a history that it must reject, and a similar one that it must accept.
 //! These properties have no check:
 //! - Sessions of clients across nodes: no token promises anything. At a single node, reads never go back,
-//!   which `ORD`, `DUR` and `NORES` cover.
+//!   which the judge covers.
 //! - Bounds of queues and tables: unit tests of the node cover them.
 //! - The internal state of a sync session: `CONV`, `MERK`, `L-REPL` and `QUIET` check its result.
 //! - Linearizability: Reknit does not promise it.
@@ -23,19 +24,13 @@ pub(crate) mod version_names;
 pub mod facts;
 
 pub mod dot;
-pub mod durability;
-pub mod no_resurrection;
 pub mod version_order;
-pub mod vote;
 pub mod clock;
 
 pub mod convergence;
 pub mod replication;
-pub mod histories;
-pub mod siblings;
-pub mod counters;
 pub(crate) mod cells;
-pub(crate) mod orphans;
+pub(crate) mod concurrent;
 
 pub(crate) mod census;
 pub(crate) mod answers;

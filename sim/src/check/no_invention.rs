@@ -37,7 +37,6 @@ impl KeyOperation {
 pub struct SubmittedWrites {
     puts: BTreeMap<Bytes, Vec<SubmittedPut>>,
     deletes: u32,
-    undecided_hiders: u32,
 }
 
 /// Puts with equal value, media type and lifetime.
@@ -51,7 +50,6 @@ struct SubmittedPut {
 impl SubmittedWrites {
     /// Adds an operation that a client submits.
     pub fn submit(&mut self, operation: &KeyOperation) {
-        self.undecided_hiders += u32::from(operation.can_hide());
         match operation {
             KeyOperation::Put { value, content_type, ttl } => {
                 let alike = self.puts.entry(value.clone()).or_default();
@@ -67,14 +65,8 @@ impl SubmittedWrites {
         }
     }
 
-    /// Records that a submitted operation took place.
-    pub fn complete(&mut self, operation: &KeyOperation) {
-        self.undecided_hiders -= u32::from(operation.can_hide());
-    }
-
     /// Removes an operation that a node refused: it will never take place.
     pub fn refuse(&mut self, operation: &KeyOperation) {
-        self.undecided_hiders -= u32::from(operation.can_hide());
         match operation {
             KeyOperation::Put { value, content_type, ttl } => {
                 let put = self.puts.get_mut(value).and_then(|alike| find(alike, content_type, *ttl));
@@ -83,12 +75,6 @@ impl SubmittedWrites {
             KeyOperation::Delete => self.deletes -= 1,
             KeyOperation::Get => {}
         }
-    }
-
-    /// Number of writes with unknown outcome that may have removed a value: deletes at once, values with a deadline
-    /// when they expire.
-    pub fn undecided_hiders(&self) -> u32 {
-        self.undecided_hiders
     }
 
     /// Checks a version that is seen for the first time. `winner` is the version that the vote result names

@@ -16,30 +16,22 @@ macro_rules! promises {
 
 promises! {
     PROMISE = "PROMISE": "an answer to a client breaks a rule of docs/promises.md or docs/conflicts.md, and no documented limit excuses it";
-    ORD = "ORD": "a node replaced a version by one that loses, or did not end with the greatest one";
+    ORD = "ORD": "a disk lost a version, replaced it by one that loses, or did not end with the greatest one";
     CONV = "CONV": "two nodes hold different records after the quiet phase";
-    DUR = "DUR": "an acknowledged write is lost, and no version that beats it is there";
     VANISH = "VANISH": "a value that no client deleted went before its deadline in true time, was evicted without a deadline or a full cache, or took an unseen write or renewal along";
-    NORES = "NORES": "a deleted value is visible again";
     NOINV = "NOINV": "a version exists that no client wrote under that key";
     DOT = "DOT": "one dot names two writes";
-    VOTE = "VOTE": "a timestamp collision was not won by the value that most members had first, or its votes never end";
-    ANSWER = "ANSWER": "a value, a sum or the outcome of a condition does not follow from the node's row, or the node acted on a row that it could not know";
+    ANSWER = "ANSWER": "a value, a past value, a sum or the outcome of a condition does not follow from the node's row, or the node acted on a row that it could not know";
     SEEN = "SEEN": "a node told a peer that it has seen a version, but holds neither that version nor a later one";
     READY = "READY": "a node passed a health check before it had what its reachable peers had at its start";
     WRITABLE = "WRITABLE": "a node still refused writes of its own keys after 40 seconds without a peer";
-    HIST = "HIST": "an edit is lost, hidden or in the wrong generation, or a fork was not closed";
     REFUSAL = "REFUSAL": "45 seconds after the last fault began or ended, a node refused a request without a documented reason that was true";
     HEALTH = "HEALTH": "20 seconds after the last fault, a node did not name a wrong clock, a quarantine or other settings of a member that it reaches, or named a sound member";
-    SIB = "SIB": "a sibling is lost, back after its replacement, or replaced by a write that had not seen it";
-    COUNT = "COUNT": "a counter does not have the sum of its increments";
-    MAJ = "MAJ": "a majority read missed a write that a majority had acknowledged";
     HLC = "HLC": "a write's timestamp is not later than those its node held, or too far ahead of its clock";
-    TTL = "TTL": "a value was served after it had expired";
     REPLY = "REPLY": "a request got no reply, two replies or the reply to another request, or a write was forwarded twice";
     ABSENT = "ABSENT": "a client was told that a key is absent, although it had a value wherever the node could have asked";
     LIST = "LIST": "a listing, an export or a prefix delete missed a key that existed throughout, or a listing had a wrong key or value";
-    MIRROR = "MIRROR": "a mirror that was fed with all changes differs from the store";
+    MIRROR = "MIRROR": "a mirror that was fed with all changes differs from the store, or the changes have an expired value";
     ATOM = "ATOM": "atomic steps took effect in part, or against their conditions or their answer";
     MERGE = "MERGE": "a command on a collection had another reply or effect than in one Redis with its node's content, or a row was removed without a request or a final expiry";
     QUEUE = "QUEUE": "two items share a row, a worker got an item before the rest of its job, or an item was popped twice or reached no client, although no crash or outage can have affected that pop";

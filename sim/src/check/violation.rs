@@ -88,7 +88,7 @@ impl Site {
     }
 }
 
-/// One violated promise, shown as `NORES t=41.203s node=c key=k3: served …`.
+/// One violated promise, shown as `ORD t=41.203s node=c key=k3: holds …`.
 #[derive(Clone, Debug, PartialEq, Eq)]
 pub struct Violation {
     /// Code of the promise, one of [`super::promises`].

@@ -61,7 +61,7 @@ impl Groups {
     fn begin_attempt(&mut self, at: Duration, link: FromTo<'_>, request: Request) -> Option<usize> {
         let key = key_operation(&request).filter(|_| !removes_rows(&request))?.0.clone();
         let (group, place) = (self.group_of(&key), self.forwarding.attempts.len());
-        self.groups[group].oracle.invoked(at, OpId(FIRST_OP + place as u64), link.to, &request);
+        self.groups[group].oracle.invoked(OpId(FIRST_OP + place as u64), link.to, &request);
         let Forwarding { asked, by_key, attempts, .. } = &mut self.forwarding;
         let (ops, places) = by_key.entry((link.from.to_owned(), key.clone())).or_default();
         let is_live = |attempt: &Attempt| {

@@ -135,12 +135,6 @@ impl Groups {
         self.strangers.insert(node.to_owned());
     }
 
-    /// A transaction of a history has reached its first disk.
-    pub(crate) fn edit_written(&mut self, node: &str, key: Key, version: reknit::internals::model::Version) {
-        let group = self.group_of(&key);
-        self.groups[group].oracle.histories.written(node, key, version);
-    }
-
     pub(super) fn group_of(&self, key: &Key) -> usize {
         self.rules.number_of_key(key.as_bytes()).map_or(0, |number| number + 1)
     }
@@ -198,19 +192,12 @@ impl Groups {
         if self.strangers.contains(node) || removes_rows(request) {
             return;
         }
-        if let Request::Import { entries } = request {
-            for entry in entries.iter().filter(|entry| entry.version.votes > 0) {
-                let group = self.group_of(&entry.key);
-                let imported = &mut self.groups[group].oracle.facts.returned_votes;
-                imported.entry(entry.key.clone()).or_default().push(entry.version.clone());
-            }
-        }
         let key = key_operation(request).map(|(key, _)| key);
         let group = key.map_or(0, |key| self.group_of(key));
         if let Some(key) = key.filter(|_| self.has_rules()) {
             self.forwarding.asked(at, op, node, key, request);
         }
-        self.groups[group].oracle.invoked(at, op, node, request);
+        self.groups[group].oracle.invoked(op, node, request);
     }
 
     /// A node has written a tombstone for a row of a collection, with a good reason.
@@ -219,7 +206,7 @@ impl Groups {
         let (group, op) = (self.group_of(&key), OpId(u64::MAX - self.removals));
         let delete =
             Request::Delete { key, condition: Condition::None, ack: Ack::Local, timeout: Duration::ZERO };
-        self.groups[group].oracle.invoked(at, op, node, &delete);
+        self.groups[group].oracle.invoked(op, node, &delete);
         self.judge_reply(at, group, op, &Reply::Written { id, acked: 1 });
     }
 
@@ -273,10 +260,6 @@ impl Groups {
 
     /// A replica of a node logs an event. See [`Oracle::logged`].
     pub fn logged(&mut self, at: Duration, node: &str, replica: PartitionId, event: &Event) {
-        if event.name == "disk-full" {
-            // All replicas of the node share that disk.
-            self.oracles().for_each(|oracle| oracle.histories.disk_filled());
-        }
         if event.name == "forgotten-returned" {
             // That member may bring writes of any partition.
             self.oracles().for_each(|oracle| oracle.facts.is_return_unsettled = true);
@@ -306,21 +289,6 @@ impl Groups {
     /// A node begins to hand off a replica.
     pub fn losing(&mut self, node: &str, replica: PartitionId) {
         self.each_in(node, replica, |group| group.losing.extend([node.to_owned()]));
-    }
-
-    /// A node without data starts after the others.
-    pub(crate) fn newcomer_started(&mut self, node: &str) {
-        self.oracles().for_each(|oracle| oracle.histories.was_outside(node));
-    }
-
-    /// A node was removed, or others believe so.
-    pub fn departed(&mut self) {
-        self.oracles().for_each(Oracle::departed);
-    }
-
-    /// A node left its cluster. It has handed off its partitions before, so all promises about them stay.
-    pub fn left(&mut self, node: &str) {
-        self.each_in(node, PartitionId::UNPLACED, |group| group.oracle.departed());
     }
 
     /// See [`Oracle::restarted`].
@@ -501,13 +469,6 @@ impl Groups {
         all.sort_by_key(|violation| violation.at);
         all.truncate(VIOLATIONS_MAX);
         all
-    }
-
-    /// Adds the numbers of judged and excused cases to the counts of a run.
-    pub fn count_shares_in(&self, counts: &mut BTreeMap<String, u64>) {
-        for Group { oracle, .. } in &self.groups {
-            oracle.shares.count_in(counts);
-        }
     }
 
     /// See [`Oracle::counts`].

@@ -271,7 +271,7 @@ fn judge(observations: &[(Duration, Observation)]) -> Oracle {
     });
     for (at, observation) in observations {
         match observation {
-            Observation::Invoked(op, node, request) => oracle.invoked(*at, *op, NODES[*node], request),
+            Observation::Invoked(op, node, request) => oracle.invoked(*op, NODES[*node], request),
             Observation::Answered(op, reply) => oracle.answered(*at, *op, reply),
             Observation::Lost(op) => oracle.lost(*op),
             Observation::Sent(node, message) => oracle.sent(*at, NODES[*node], message),
@@ -349,7 +349,7 @@ fn correct_runs_pass_and_reach_rare_events() {
 
 #[test]
 fn a_record_missing_from_all_nodes_is_a_lost_write() {
-    change_violates("DUR", |_, running| {
+    change_violates("ORD", |_, running| {
         let Some(key) = running["a"].keys().next().cloned() else { return false };
         running.values_mut().for_each(|dump| drop(dump.remove(&key)));
         true
@@ -358,7 +358,7 @@ fn a_record_missing_from_all_nodes_is_a_lost_write() {
 
 #[test]
 fn a_value_in_place_of_a_later_tombstone_is_a_resurrection() {
-    change_violates("NORES", |versions, running| {
+    change_violates("ORD", |versions, running| {
         let deleted =
             running["a"].iter().map(|(key, row)| (key, &row[0])).filter(|(_, version)| version.tombstone);
         let mut older =

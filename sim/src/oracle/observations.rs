@@ -104,10 +104,10 @@ impl ObservationReader {
             "put" | "put?" | "put!" | "delete" | "delete?" | "delete!" => self.write(verb, line),
             "get" => {
                 let op = self.next_op();
-                self.oracle.invoked(self.at, op, words[0], &get(words[1]));
+                self.oracle.invoked(op, words[0], &get(words[1]));
                 self.oracle.answered(self.at, op, &self.reply(words[3]));
             }
-            "read" => self.oracle.invoked(self.at, OpId(words[0].parse().unwrap()), words[1], &get(words[2])),
+            "read" => self.oracle.invoked(OpId(words[0].parse().unwrap()), words[1], &get(words[2])),
             "reply" => {
                 let reply = self.reply(words[1]);
                 self.oracle.answered(self.at, OpId(words[0].parse().unwrap()), &reply);
@@ -116,7 +116,7 @@ impl ObservationReader {
                 let entry =
                     entry(&ObservationLine { words: words[2..].to_vec(), options: line.options.clone() });
                 let op = OpId(words[0].parse().unwrap());
-                self.oracle.invoked(self.at, op, words[1], &request(&entry, line));
+                self.oracle.invoked(op, words[1], &request(&entry, line));
                 self.versions.insert(words[4].to_owned(), entry);
             }
             "acked" => {
@@ -184,7 +184,7 @@ impl ObservationReader {
             words.extend(["@1", "z1"]);
         }
         let entry = entry(&ObservationLine { words: words.clone(), options: line.options.clone() });
-        self.oracle.invoked(self.at, op, node, &request(&entry, line));
+        self.oracle.invoked(op, node, &request(&entry, line));
         if refused {
             self.oracle.answered(self.at, op, &Reply::Refused(Refusal::Mode(Mode::ReadOnly)));
             return;

@@ -3,19 +3,17 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
-use reknit::internals::model::{Dot, DotSet, Key, Version};
+use reknit::internals::model::{Dot, DotSet, Key, Policy, Version};
 
 use super::tally::CountedEvent;
 use super::{Oracle, Sighting};
-use crate::check::cells::CellChecker;
+use crate::check::cells::is_cell;
 use crate::check::dump::AccountedFor;
 use crate::check::facts::{Floor, KeyNo, VersionFacts, VersionNo};
-use crate::check::promises::{CONV, DOT, L_REPL, NOINV, SAFE_GC, VOTE};
+use crate::check::promises::{CONV, DOT, L_REPL, NOINV, ORD, SAFE_GC};
 use crate::check::rank::VersionRank;
 use crate::check::violation::abbreviated;
-use crate::check::{
-    Dump, Finding, Phase, Site, Violation, convergence, dot, replication, version_order, vote,
-};
+use crate::check::{Dump, Phase, Site, Violation, convergence, dot, replication, version_order};
 
 /// The versions that a node holds under each key.
 type FoundVersions = BTreeMap<KeyNo, Vec<VersionNo>>;
@@ -35,24 +33,12 @@ impl Oracle {
         for (other, records) in others {
             self.dumped(at, other, records);
         }
-        if let Some((_, number)) = self.corrupted_record {
-            let key = &self.facts.key(number).key;
-            // The dots of the corrupt record are still in `seen`.
-            if !others.iter().any(|(_, disk)| disk.contains_key(key) && disk.seen.includes(&records.seen)) {
-                self.facts.lost_with_record.insert(number);
-            }
-        }
-        self.histories.forget(node);
-        self.siblings.forget(node);
-        self.counters.disk_replaced(records, others);
-        self.cells.disk_replaced(others);
         let node = self.facts.node_number(node);
         let mut corrupt = std::mem::take(&mut self.facts.node_mut(node).corrupt);
         let is_resyncing = self.facts.node_mut(node).is_resyncing;
         if self.corrupted_record.is_none() {
             let collected = std::mem::take(&mut self.facts.node_mut(node).collected);
             self.facts.lost_cuts.union(&collected);
-            vote::disk_replaced(&mut self.facts, records);
         }
         self.facts.forget_cluster_floors();
         self.facts.forget(node);
@@ -75,10 +61,6 @@ impl Oracle {
         for (other, records) in others {
             self.dumped(at, other, records);
         }
-        self.histories.handed_off(node);
-        self.siblings.forget(node);
-        self.counters.handed_off(node, others);
-        self.cells.handed_off();
         let node = self.facts.node_number(node);
         self.facts.forget(node);
         self.durability_epoch += 1;
@@ -87,7 +69,6 @@ impl Oracle {
     /// The record of a key on a node's disk was corrupted. [`Oracle::disk_replaced`] follows with the intact
     /// records.
     pub fn record_corrupted(&mut self, node: &str, key: &Key) {
-        self.siblings.record_corrupted(key);
         let (node, key) = (self.facts.node_number(node), self.facts.key_number(key));
         self.corrupted_record = Some((node, key));
         self.facts.ever_corrupt.insert(key);
@@ -96,17 +77,15 @@ impl Oracle {
 
     /// The record of a key is corrupt on the next disk of [`Oracle::disk_replaced`].
     pub(crate) fn record_lost(&mut self, key: &Key) {
-        self.siblings.record_corrupted(key);
         let key = self.facts.key_number(key);
         self.lost_records.push(key);
         self.facts.ever_corrupt.insert(key);
-        self.facts.lost_with_record.insert(key);
     }
 
     /// Whether only a periodic sync session may end a difference, as `limit:corrupt-copy` says: a record was corrupted, and a
     /// removed member has returned.
     pub(crate) fn may_await_sync_session(&self) -> bool {
-        !self.facts.ever_corrupt.is_empty() && self.facts.resyncs_since_return.is_some()
+        !self.facts.ever_corrupt.is_empty() && self.facts.has_removed_returned
     }
 
     /// Whether a value may outlive the collection of its delete: if a record of its key was corrupted, or if the key has
@@ -114,17 +93,17 @@ impl Oracle {
     pub(super) fn may_outlive_delete(&mut self, key: &Key, has_resynced: bool) -> bool {
         let number = self.facts.key_number(key);
         let has_cells =
-            CellChecker::applies_to(key) || self.counters.applies_to(key) || self.unordered.contains(&number);
+            is_cell(key) || self.policies.of(key) == Policy::Counter || self.unordered.contains(&number);
         self.facts.ever_corrupt.contains(&number) || has_resynced && has_cells
     }
 
     /// Learns of a version on a node's disk.
     pub(super) fn version_stored(&mut self, at: Duration, node: &str, key: &Key, version: &Version) {
         let sighting = Sighting { at, node: self.facts.node_number(node), site: Site::Dump };
-        if self.siblings.applies_to(key) {
-            self.observe_multi_version(sighting, node, key, version);
-        } else if !self.has_own_checker(key) {
+        if self.has_order(key) {
             self.observe(sighting, key, version);
+        } else {
+            self.observe_unordered(sighting, key, version);
         }
     }
 
@@ -180,19 +159,13 @@ impl Oracle {
             let sighting = Sighting { at, node: self.facts.node_number(name), site };
             nodes.push(sighting.node);
             self.facts.claim_pulled(sighting.node);
-            self.judge_multi_version_records(sighting, records);
             found.push(self.observe_records(sighting, records));
         }
         self.judge_convergence(at, site, running);
-        self.judge_multi_version_cluster(at, site, running);
         let mut collected = DotSet::default();
         running.values().for_each(|dump| collected.union(&dump.collected));
         for key in self.facts.key_numbers() {
             let is_corrupt = self.facts.ever_corrupt.contains(&key);
-            // If a vote result was lost with a corrupt record, the members may vote again.
-            if let Some(text) = vote::judge(&self.facts, key).filter(|_| !is_corrupt) {
-                self.report_cluster(VOTE, at, site, key, text);
-            }
             let floor = self.facts.floor_of_all(&nodes, key);
             for ((&node, found), dump) in nodes.iter().zip(&found).zip(running.values()) {
                 // Other nodes may have collected the delete of a corrupted record before the corruption was
@@ -218,20 +191,6 @@ impl Oracle {
         }
     }
 
-    fn judge_multi_version_cluster(&mut self, at: Duration, site: Site, running: &BTreeMap<String, Dump>) {
-        let mut findings = self.histories.judge_cluster(running);
-        findings.extend(self.siblings.judge_cluster(running));
-        findings.extend(self.counters.judge_cluster(running));
-        findings.extend(self.cells.judge_cluster(running, self.clock_bounds.as_ref()));
-        for Finding { code, key, text } in findings {
-            let Some(key) = key.map(|key| self.facts.key_number(&key)) else { continue };
-            // The referee still judges each answer about such a key.
-            if !self.facts.lost_with_record.contains(&key) {
-                self.report_cluster(code, at, site, key, text);
-            }
-        }
-    }
-
     /// Checks that a node ends with the greatest version of a key that any node had.
     fn judge_final_version(
         &mut self,
@@ -246,9 +205,9 @@ impl Oracle {
             return;
         }
         let found = self.facts.with_collected(key, found, collected);
-        if let Some(regression) = version_order::regression(&self.facts, key, found, floor, None) {
-            self.report(regression.code, sighting, Some(key), |facts| {
-                let (found, missing) = (facts.show_found(found), facts.show(regression.missing));
+        if let Some(missing) = version_order::regression(&self.facts, key, found, floor) {
+            self.report(ORD, sighting, Some(key), |facts| {
+                let (found, missing) = (facts.show_found(found), facts.show(missing));
                 format!("holds {found}, but the cluster had {missing}")
             });
         }
@@ -262,7 +221,6 @@ impl Oracle {
         if !self.facts.node_mut(sighting.node).is_resyncing {
             self.facts.unread_orphans.remove(&sighting.node);
         }
-        self.judge_multi_version_records(sighting, records);
         self.facts.claim_pulled(sighting.node);
         let before: Vec<Floor> =
             self.facts.key_numbers().map(|key| self.facts.floor(sighting.node, key)).collect();
@@ -276,29 +234,13 @@ impl Oracle {
                 continue;
             }
             let version = self.facts.with_collected(key, version, &records.collected);
-            let writer = Some(sighting.node);
-            if let Some(regression) = version_order::regression(&self.facts, key, version, floor, writer) {
-                self.report(regression.code, sighting, Some(key), |facts| {
-                    let (found, missing) = (facts.show_found(version), facts.show(regression.missing));
+            if let Some(missing) = version_order::regression(&self.facts, key, version, floor) {
+                self.report(ORD, sighting, Some(key), |facts| {
+                    let (found, missing) = (facts.show_found(version), facts.show(missing));
                     format!("holds {found} after it had {missing}")
                 });
             }
         }
-    }
-
-    fn judge_multi_version_records(&mut self, sighting: Sighting, records: &Dump) {
-        let name = self.facts.node_name(sighting.node);
-        let mut findings = self.histories.judge_dump(name, records);
-        self.siblings.fastest_clock = self.fastest_clock(sighting.at);
-        findings.extend(self.siblings.judge_dump(name, records));
-        findings.extend(self.orphans.judge_dump(records));
-        self.report_findings(sighting, findings);
-    }
-
-    /// Whether the versions of a key are judged by the checker of its policy, and not by their order.
-    fn has_own_checker(&self, key: &Key) -> bool {
-        let is_other_policy = self.histories.applies_to(key) || self.siblings.applies_to(key);
-        is_other_policy || self.counters.applies_to(key) || CellChecker::applies_to(key)
     }
 
     /// Adds all records of a node to the facts.
@@ -307,7 +249,10 @@ impl Oracle {
         for (key, versions) in records {
             let number = self.facts.key_number(key);
             self.facts.node_mut(sighting.node).corrupt.remove(&number);
-            if self.has_own_checker(key) {
+            if !self.has_order(key) {
+                for version in versions {
+                    self.observe_unordered(sighting, key, version);
+                }
                 continue;
             }
             for version in versions {
@@ -354,7 +299,7 @@ impl Oracle {
     }
 
     /// The latest time that any clock may have shown by now.
-    pub(super) fn fastest_clock(&self, at: Duration) -> Option<reknit::internals::model::WallTime> {
+    fn fastest_clock(&self, at: Duration) -> Option<reknit::internals::model::WallTime> {
         self.facts.fastest_clock.max(self.clock_bounds.map(|bounds| bounds.fastest(at)))
     }
 

@@ -5,36 +5,25 @@ use std::time::Duration;
 use reknit::internals::model::{PartitionId, Refusal, Reply, Stamp, Version, VersionId};
 
 use super::tally::CountedEvent;
-use super::{ClientOp, MultiVersionWrite, OpId, OpState, Oracle, Sighting};
-use crate::check::facts::{AckedWrite, Floor, VersionFacts, VersionNo};
+use super::{ClientOp, OpId, OpState, Oracle, Sighting};
+use crate::check::facts::{AckedWrite, VersionFacts, VersionNo};
 use crate::check::no_invention::KeyOperation;
-use crate::check::promises::{DUR, HLC, REPLY, TTL};
+use crate::check::promises::{HLC, REPLY};
 use crate::check::rank::VersionRank;
-use crate::check::{Site, clock, dot, durability, no_resurrection, version_order};
+use crate::check::{Site, clock, dot};
 
 impl Oracle {
     /// A node replies to a client. Ignores replies after [`Oracle::lost`] and those with an unknown id.
     pub fn answered(&mut self, at: Duration, op: OpId, reply: &Reply) {
-        if matches!(reply, Reply::Written { .. } | Reply::Value(_) | Reply::Siblings { .. }) {
-            let plain = self
-                .ops
-                .get(&op)
-                .filter(|op| !self.unordered.contains(&op.key))
-                .map(|op| op.durability_epoch);
-            let epoch = plain.or(self.multi_version_writes.get(&op).map(|write| write.durability_epoch));
-            self.shares.add("order_of_replies", epoch == Some(self.durability_epoch));
-        }
-        if self.cells.answered(op.0, reply) {
-            self.latest_collectable = self.latest_collectable.max(self.cells.latest().millis);
-            return;
-        }
-        if self.counters.answered(op.0, reply) {
-            return;
-        }
-        self.orphans.answered(op.0, reply);
-        if let Some(write) = self.multi_version_writes.remove(&op) {
-            if let Reply::Written { id, .. } | Reply::Refused(Refusal::AckTimeout { id, .. }) = reply {
-                self.judge_multi_version_write(at, write, id);
+        if let Some(counted) = self.unordered_writes.remove(&op) {
+            let stamp = match reply {
+                Reply::Written { id, .. } | Reply::Refused(Refusal::AckTimeout { id, .. }) => id.stamp,
+                Reply::Value(Some(version)) => version.stamp,
+                _ => return,
+            };
+            self.latest_collectable = self.latest_collectable.max(stamp.millis);
+            if let Some(event) = counted {
+                self.tally.add(event);
             }
             return;
         }
@@ -61,30 +50,6 @@ impl Oracle {
         let tally = std::mem::take(&mut self.tally);
         self.answered(at, op, &Reply::Refused(Refusal::NotServing(PartitionId::UNPLACED)));
         self.tally = tally;
-    }
-
-    fn judge_multi_version_write(&mut self, at: Duration, write: MultiVersionWrite, id: &VersionId) {
-        let MultiVersionWrite { node, key, seen_by_client, durability_epoch } = write;
-        self.latest_collectable = self.latest_collectable.max(id.stamp.millis);
-        // The record may have been corrupted between the write and its reply.
-        let number = self.facts.key_number(&key);
-        let may_be_lost =
-            durability_epoch != self.durability_epoch && self.facts.ever_corrupt.contains(&number);
-        let is_corrupt = may_be_lost || self.is_corrupt(node, &key);
-        let name = self.facts.node_name(node);
-        if self.histories.applies_to(&key) {
-            if !is_corrupt {
-                self.histories.acked(name, &key, id.dot);
-            }
-            self.tally.add(CountedEvent::Transaction);
-            return;
-        }
-        let replaces = seen_by_client.as_ref().is_some_and(|seen| !seen.is_empty());
-        self.tally.add(if replaces { CountedEvent::WriteWithToken } else { CountedEvent::SiblingAdded });
-        if !is_corrupt {
-            let finding = self.siblings.acked(name, &key, id.dot, seen_by_client);
-            self.report_findings(Sighting { at, node, site: Site::Reply }, finding);
-        }
     }
 
     fn judge_reply(&mut self, at: Duration, op: &ClientOp, reply: &Reply) {
@@ -131,7 +96,6 @@ impl Oracle {
     }
 
     fn judge_write(&mut self, sighting: Sighting, op: &ClientOp, id: &VersionId, acked: u16) {
-        self.facts.key_mut(op.key).submitted.complete(&op.operation);
         let is_put = op.operation != KeyOperation::Delete;
         self.tally.add(if is_put { CountedEvent::AckedPut } else { CountedEvent::AckedDelete });
         self.judge_lead(sighting, op, id);
@@ -141,7 +105,6 @@ impl Oracle {
             self.latest_collectable = self.latest_collectable.max(id.stamp.millis);
         }
         let version = self.observe_acked(sighting, op, id);
-        self.facts.key_mut(op.key).acked.push((version, op.node));
         self.facts.clock_of_write.extend(op.wall.map(|wall| (version, wall)));
         if op.durability_epoch == self.durability_epoch && !keeps_stamp {
             let stamp_of = |top| self.facts.rank(top).stamp;
@@ -152,7 +115,7 @@ impl Oracle {
         }
         self.facts.claim(op.node, version);
         if acked > 1 {
-            self.judge_acks(sighting, op, version, acked);
+            self.tally.add(CountedEvent::AckedByMany);
         }
     }
 
@@ -170,63 +133,15 @@ impl Oracle {
         }
     }
 
-    /// Checks that as many nodes hold a write as its reply says.
-    fn judge_acks(&mut self, sighting: Sighting, op: &ClientOp, version: VersionNo, acked: u16) {
-        self.tally.add(CountedEvent::AckedByMany);
-        if op.durability_epoch != self.durability_epoch || self.facts.ever_corrupt.contains(&op.key) {
-            return;
-        }
-        let holders = durability::holders(&self.facts, op.key, version);
-        if holders < usize::from(acked) {
-            self.report(DUR, sighting, Some(op.key), |facts| {
-                let version = facts.show(version);
-                format!("acknowledged {version} on {acked} nodes, but only {holders} claimed to have it")
-            });
-            return;
-        }
-        // A node may have confirmed the write only by listing its dot in a pull request. It must keep the write from
-        // now on.
-        for node in self.facts.node_numbers() {
-            if durability::holds(&self.facts, op.key, version, node) {
-                self.facts.raise(node, version);
-            }
-        }
-    }
-
+    /// Learns of the version that a read has found. The judge decides whether it is the right one.
     fn judge_read(&mut self, sighting: Sighting, op: &ClientOp, version: Option<&Version>) {
         self.reach(sighting.at);
-        let is_same_epoch = op.durability_epoch == self.durability_epoch;
-        let floor = if is_same_epoch { op.floor } else { Floor::default() };
-        let Some(version) = version else {
-            self.tally.add(CountedEvent::ReadOfNothing);
-            let top = floor.top.filter(|&top| !no_resurrection::may_be_hidden(&self.facts, op.key, top));
-            let regression =
-                top.and_then(|_| version_order::regression(&self.facts, op.key, None, floor, Some(op.node)));
-            if let Some(regression) = regression {
-                self.report(regression.code, sighting, Some(op.key), |facts| {
-                    let missing = facts.show(regression.missing);
-                    format!("served no value after it had {missing}, which nothing can have hidden")
-                });
-            }
-            return;
-        };
+        let Some(version) = version else { return self.tally.add(CountedEvent::ReadOfNothing) };
         self.tally.add(CountedEvent::ReadOfValue);
         let key = self.facts.key(op.key).key.clone();
         let found = self.observe(sighting, &key, version);
         if version.tombstone {
             self.report(REPLY, sighting, Some(op.key), |facts| format!("served {}", facts.show(found)));
-        }
-        if self.clock_bounds.is_some_and(|bounds| bounds.is_expired(version, op.invoked_at)) {
-            let deadline = version.expires_at.unwrap_or_default();
-            self.report(TTL, sighting, Some(op.key), |facts| {
-                format!("served {}, which had expired at {deadline}", facts.show(found))
-            });
-        }
-        let regression = version_order::regression(&self.facts, op.key, Some(found), floor, Some(op.node));
-        if let Some(regression) = regression {
-            self.report(regression.code, sighting, Some(op.key), |facts| {
-                format!("served {} after it had {}", facts.show(found), facts.show(regression.missing))
-            });
         }
         self.facts.claim(op.node, found);
     }

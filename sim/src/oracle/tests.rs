@@ -57,21 +57,6 @@ fn a_node_must_not_go_back_to_a_version_that_lost() {
 }
 
 #[test]
-fn reads_must_not_go_back_to_a_version_that_lost() {
-    passes("put a k=red @10 a1\n put a k=blue @11 a2\n push a a1 a2\n get b k = a1\n get b k = a2");
-    violates(
-        "put a k=red @10 a1\n put a k=blue @11 a2\n push a a1 a2\n get b k = a2\n get b k = a1",
-        &["ORD"],
-    );
-}
-
-#[test]
-fn a_late_reply_may_show_the_state_at_the_time_of_the_request() {
-    passes("put a k=red @10 a1\n push a a1\n read 1 a k\n put a k=blue @11 a2\n reply 1 a1");
-    violates("put a k=red @10 a1\n push a a1\n put a k=blue @11 a2\n read 1 a k\n reply 1 a1", &["DUR"]);
-}
-
-#[test]
 fn the_greatest_version_that_any_node_sent_must_win_in_the_end() {
     let writes = "put a k=red @10 a1\n push a a1\n put? b k=blue @11 b1\n push b b1\n";
     passes(&format!("{writes} end a: b1 ; b: b1"));
@@ -92,7 +77,7 @@ fn equal_timestamps_are_ordered_by_tombstone_then_votes_then_author_then_dot() {
     passes(&format!("{voted} end a: r ; b: r ; c: r"));
     violates(&format!("{voted} end a: a2 ; c: a2"), &["ORD", "ORD"]);
     passes(&format!("{deleted} end a: b2 ; b: b2 ; c: b2"));
-    violates(&format!("{deleted} end b: r"), &["NORES"]);
+    violates(&format!("{deleted} end b: r"), &["ORD"]);
 }
 
 // CONV
@@ -105,39 +90,34 @@ fn a_difference_in_the_end_is_reported_with_the_records_of_all_nodes() {
         &format!("{writes} end a: a2 a3 ; b: a1 a3"),
         expect![[r#"
         CONV t=0.600s key=k: a holds "blue" @11.0 0000000000000061:2; b holds "red" @10.0 0000000000000061:1
-        DUR t=0.600s node=b key=k: holds "red" @10.0 0000000000000061:1, but the cluster had "blue" @11.0 0000000000000061:2"#]],
+        ORD t=0.600s node=b key=k: holds "red" @10.0 0000000000000061:1, but the cluster had "blue" @11.0 0000000000000061:2"#]],
     );
 }
-
-// DUR
 
 #[test]
 fn an_acknowledged_write_must_be_there_in_the_end() {
     passes("put a k=red @10 a1\n end a: a1 ; b: a1");
-    violates("put a k=red @10 a1\n end a: ; b:", &["DUR", "DUR"]);
-    violates("put a k=red @10 a1\n delete a k @11 a2\n end a: ; b:", &["DUR", "DUR"]);
+    violates("put a k=red @10 a1\n end a: ; b:", &["ORD", "ORD"]);
+    violates("put a k=red @10 a1\n delete a k @11 a2\n end a: ; b:", &["ORD", "ORD"]);
 }
 
 #[test]
 fn an_acknowledged_write_must_be_there_after_a_crash() {
     passes("put a k=red @10 a1\n holds a: a1");
-    violates("put a k=red @10 a1\n holds a:", &["DUR"]);
-    violates("put a k=red @10 a1\n get a k = nothing", &["DUR"]);
+    violates("put a k=red @10 a1\n holds a:", &["ORD"]);
 }
 
 #[test]
 fn a_write_without_a_reply_may_or_may_not_exist() {
     passes("put? a k=red @10 a1\n end a: ; b:");
     passes("put? a k=red @10 a1\n end a: a1 ; b: a1");
-    passes("put a k=old @9 a1\n delete? a k @10 a2\n get a k = nothing");
-    violates("put a k=old @9 a1\n delete! a k\n get a k = nothing", &["DUR"]);
 }
 
 #[test]
 fn a_write_may_be_lost_with_the_only_disk_that_held_it() {
     passes("put a k=red @10 a1\n wipe a: ; b:\n end a: ; b:");
-    violates("put a k=red @10 a1\n wipe a: ; b: a1\n end a: ; b:", &["DUR", "DUR"]);
-    violates("put a k=red @10 a1\n push a a1\n durable b a1\n wipe a:\n end a: ; b:", &["DUR", "DUR"]);
+    violates("put a k=red @10 a1\n wipe a: ; b: a1\n end a: ; b:", &["ORD", "ORD"]);
+    violates("put a k=red @10 a1\n push a a1\n durable b a1\n wipe a:\n end a: ; b:", &["ORD", "ORD"]);
 }
 
 #[test]
@@ -145,7 +125,7 @@ fn a_delete_may_be_lost_with_the_only_disk_that_held_it() {
     // Node b may still return the value, because the only disk with the delete was wiped.
     let writes = "put b k=red @10 b1\n push b b1\n durable a b1\n delete a k @11 a1\n";
     passes(&format!("{writes} wipe a: ; b: b1\n end a: b1 ; b: b1"));
-    violates(&format!("{writes} wipe a: ; b: a1\n end a: b1 ; b: b1"), &["NORES"; 2]);
+    violates(&format!("{writes} wipe a: ; b: a1\n end a: b1 ; b: b1"), &["ORD"; 2]);
 }
 
 #[test]
@@ -154,7 +134,7 @@ fn overwritten_versions_may_be_lost_with_the_disk_that_overwrote_them() {
     let writes = "put a k=one @10 a1\n put a k=two @11 a2\n put a k=three @12 a3\n";
     passes(&format!("{writes} wipe a: ; b:\n end a: ; b:"));
     passes(&format!("{writes} wipe a: ; b: a1\n end a: a1 ; b: a1"));
-    violates(&format!("{writes} wipe a: ; b: a2\n end a: a1 ; b: a1"), &["DUR", "DUR"]);
+    violates(&format!("{writes} wipe a: ; b: a2\n end a: a1 ; b: a1"), &["ORD", "ORD"]);
 }
 
 #[test]
@@ -163,31 +143,19 @@ fn a_lost_write_that_still_arrives_must_be_kept_from_then_on() {
     let writes = "put a k=red @10 a1\n push a a1\n wipe a: ; b:\n";
     passes(&format!("{writes} end a: ; b:"));
     passes(&format!("{writes} get b k = a1\n end a: a1 ; b: a1"));
-    violates(&format!("{writes} get b k = a1\n end a: ; b:"), &["DUR", "DUR"]);
+    violates(&format!("{writes} get b k = a1\n end a: ; b:"), &["ORD", "ORD"]);
 }
 
 #[test]
 fn a_restored_disk_must_keep_the_records_of_its_backup() {
     passes("put a k=red @10 a1\n put a k=blue @11 a2\n wipe a: a1 ; b:\n end a: a1 ; b: a1");
-    violates("put a k=red @10 a1\n put a k=blue @11 a2\n wipe a: a1 ; b:\n end a: ; b:", &["DUR", "DUR"]);
+    violates("put a k=red @10 a1\n put a k=blue @11 a2\n wipe a: a1 ; b:\n end a: ; b:", &["ORD", "ORD"]);
 }
 
 #[test]
 fn a_write_that_only_a_stopped_node_holds_is_not_expected_of_the_others() {
     passes("put a k=red @10 a1\n end b: ; c:");
-    violates("put a k=red @10 a1\n durable b a1\n end b: ; c:", &["DUR", "DUR"]);
-}
-
-#[test]
-fn a_reply_must_count_only_nodes_that_claimed_to_have_the_write() {
-    let writes = "write 1 a k=red @10 a1\n push a a1\n";
-    passes(&format!("{writes} durable b a1\n acked 1 a1 2"));
-    passes(&format!("{writes} pull b a1\n acked 1 a1 2\n holds b: a1"));
-    violates(&format!("{writes} acked 1 a1 2"), &["DUR"]);
-    violates(&format!("{writes} durable b a1\n acked 1 a1 3"), &["DUR"]);
-    violates(&format!("{writes} pull b a1\n acked 1 a1 2\n holds b:"), &["DUR"]);
-    // The reply counts node b correctly, because b confirmed the write before its disk was wiped.
-    passes(&format!("{writes} durable b a1\n wipe b: ; a: a1\n acked 1 a1 2"));
+    violates("put a k=red @10 a1\n durable b a1\n end b: ; c:", &["ORD", "ORD"]);
 }
 
 #[test]
@@ -204,18 +172,15 @@ fn only_evidence_of_a_later_delete_of_the_key_excuses_a_missing_write() {
     let writes = "delete b k @9 b1\n put a k=red @10 a1\n delete b k @11 b2\n put b k=blue @12 b3\n delete c other @11 c1\n";
     passes(&format!("{writes} evidence b b2\n holds a:"));
     for evidence in ["", "evidence b b1", "evidence b b3", "evidence b c1"] {
-        violates(&format!("{writes} {evidence}\n holds a:"), &["DUR"]);
+        violates(&format!("{writes} {evidence}\n holds a:"), &["ORD"]);
     }
 }
-
-// NORES
 
 #[test]
 fn a_deleted_value_must_not_return_at_a_node_that_had_the_delete() {
     let writes = "put a k=red @10 a1\n push a a1\n durable b a1\n delete b k @11 b1\n push b b1\n";
     passes(&format!("{writes} get a k = a1"));
-    violates(&format!("{writes} durable a b1\n get a k = a1"), &["NORES"]);
-    violates(&format!("{writes} holds a: b1\n holds a: a1"), &["NORES"]);
+    violates(&format!("{writes} holds a: b1\n holds a: a1"), &["ORD"]);
     passes(&format!("{writes} holds a: b1\n put a k=new @12 a2\n get a k = a2"));
 }
 
@@ -223,7 +188,7 @@ fn a_deleted_value_must_not_return_at_a_node_that_had_the_delete() {
 fn deleted_values_must_be_gone_from_all_nodes_in_the_end() {
     let writes = "put a k=red @10 a1\n push a a1\n durable b a1\n durable c a1\n delete b k @11 b1\n";
     passes(&format!("{writes} end a: b1 ; b: b1 ; c: b1"));
-    violates(&format!("{writes} end a: a1 ; b: b1 ; c: b1"), &["CONV", "NORES"]);
+    violates(&format!("{writes} end a: a1 ; b: b1 ; c: b1"), &["CONV", "ORD"]);
 }
 
 // NOINV
@@ -301,7 +266,7 @@ fn retired_origins_may_differ_only_from_the_return_of_a_member_until_all_agree()
     assert_eq!(retire("returned a\n end a: ; b:"), ["SAFE-GC"]);
 }
 
-// HLC, TTL, REPLY, LOG
+// HLC, REPLY, LOG
 
 #[test]
 fn a_write_must_get_a_later_timestamp_than_the_version_it_replaces() {
@@ -316,14 +281,6 @@ fn with_good_clocks_a_write_must_get_the_latest_timestamp_of_its_node() {
     violates(&format!("clocks 100 100\n {writes}"), &["HLC"]);
     passes(&format!("clocks 100 60000\n {writes}"));
     passes(writes);
-}
-
-#[test]
-fn a_value_must_not_be_served_after_it_expired_by_every_clock() {
-    let writes = "put a k=red @10 a1 ttl=200\n get a k = a1\n get a k = a1\n get a k = a1";
-    passes(&format!("clocks 300 0\n {writes}"));
-    violates(&format!("clocks 200 0\n {writes}"), &["TTL"]);
-    passes("put a k=red @10 a1 ttl=200\n get a k = nothing");
 }
 
 #[test]
@@ -359,7 +316,7 @@ fn a_failure_is_reported_once() {
     let oracle = judge(writes);
 
     let signatures: Vec<String> = oracle.violations().iter().map(|violation| violation.signature()).collect();
-    assert_eq!(signatures, ["DUR/dump"]);
+    assert_eq!(signatures, ["ORD/dump"]);
 }
 
 #[test]
@@ -386,51 +343,16 @@ fn convergence_time_ends_at_the_last_disagreement() {
     assert_eq!(oracle.converged_after(), Some(second(3)));
 }
 
-// VOTE
-
 #[test]
-fn only_the_writers_of_colliding_values_may_request_votes() {
+fn the_winner_of_a_vote_must_be_the_write_of_a_client() {
     let collision = "put a k=red @10 a1
          put b k=blue @10 b1
          push a a1
          push b b1
          version a2 k=blue @10 a2 winner=b1 votes=3 joined=98
          version b2 k=red @10 b2 winner=a1 votes=2 joined=97
-         version b3 k=red @10 b3 winner=a1 votes=4 joined=97
          version b4 k=blue @10 b4 winner=a2 votes=5 joined=98
          push a a2";
     passes(&format!("{collision}\n push b b2\n end a: a2 ; b: a2"));
-    violates(&format!("{collision}\n push b b2\n push b b3\n end a: b3 ; b: b3"), &["VOTE"]);
     violates(&format!("{collision}\n push b b4\n end a: b4 ; b: b4"), &["NOINV"]);
-}
-
-#[test]
-fn each_node_marks_each_value_at_most_once() {
-    let marked = |marks: u32| {
-        let mark = |n| format!("version a{n} k=blue @10 a{n} winner=b1 votes=1 joined=98\n push a a{n}\n");
-        let (marks, last) = ((2..marks + 2).map(mark).collect::<String>(), marks + 1);
-        format!(
-            "put a k=red @10 a1\n put b k=blue @10 b1\n push a a1\n push b b1\n {marks} end a: a{last} ; b: a{last}"
-        )
-    };
-    passes(&marked(4));
-    violates(&marked(5), &["VOTE"]);
-}
-
-#[test]
-fn a_backup_excuses_one_copy_of_its_vote_result() {
-    let voted = "put a k=red @10 a1
-         put b k=blue @10 b1
-         push a a1
-         push b b1
-         version b2 k=red @10 b2 winner=a1 votes=2 joined=97
-         version a2 k=blue @10 a2 winner=b1 votes=3 joined=98
-         version a3 k=blue @10 a3 winner=b1 votes=3 joined=98
-         version a4 k=blue @10 a4 winner=b1 votes=3 joined=98
-         push b b2
-         push a a2";
-    let (restore, copy) = ("wipe a: a2 ; b: b2", "push a a3");
-    passes(&format!("{voted}\n {restore}\n {copy}\n end a: a3 ; b: a3"));
-    violates(&format!("{voted}\n {copy}\n end a: a3 ; b: a3"), &["VOTE"]);
-    violates(&format!("{voted}\n {restore}\n {copy}\n push a a4\n end a: a4 ; b: a4"), &["VOTE"]);
 }

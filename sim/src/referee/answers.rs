@@ -71,8 +71,7 @@ impl Referee {
             RequestPart { key: key.clone(), condition, write, rows: vec![row], meets_collection }
         });
         let parts = parts.collect();
-        let majority = self.majority_read(&request);
-        let open = OpenRequest { parts, majority, request, began: now.mono, wall: now.wall };
+        let open = OpenRequest { parts, request, began: now.mono, wall: now.wall };
         // A forwarded request may arrive twice.
         self.processes.entry(node).or_default().open.entry(name).or_insert(open);
     }

@@ -1,4 +1,4 @@
-//! SEEN, READY and NORES: what a node says about its data as a whole is true of its disk.
+//! SEEN and READY: what a node says about its data as a whole is true of its disk.
 
 use std::collections::BTreeSet;
 
@@ -6,7 +6,7 @@ use reknit::internals::model::{Dot, DotSet, Key, PartitionId, Policy};
 
 use super::state::Referee;
 use crate::check::Finding;
-use crate::check::promises::{ANSWER, NORES, READY, SEEN};
+use crate::check::promises::{ANSWER, READY, SEEN};
 
 impl Referee {
     /// A replica ends a stream with these dots. It must hold each of these versions or a later one, or have removed it.
@@ -65,28 +65,5 @@ impl Referee {
         let is_shown = ledger.lasts_from(ledger.version(*dot).stamp) && self.policies.of(key) == Policy::Lww;
         let text = format!("took the key for absent, although all its peers had {dot} at its start");
         (is_known && is_shown && ledger.misses(node, *dot)).then(|| Finding::of_key(ANSWER, key, text))
-    }
-
-    /// The values of a key on a disk, also expired ones: another node may have renewed them.
-    pub fn values_at(&self, node: usize, key: &Key) -> Vec<Dot> {
-        let ledger = self.keys.get(key).filter(|_| !self.policies.of(key).keeps_concurrent());
-        let row =
-            ledger.into_iter().flat_map(|ledger| ledger.dots(node).iter().map(|dot| ledger.version(*dot)));
-        row.filter(|version| !version.tombstone).map(|version| version.dot).collect()
-    }
-
-    /// A node has confirmed a delete of a key of which it held these values. It must have written one.
-    pub fn deleted(&self, node: usize, key: &Key, before: &[Dot]) -> Option<Finding> {
-        let ledger = self.keys.get(key)?;
-        let kept = before.iter().find(|dot| ledger.dots(node).contains(dot))?;
-        // The node may have forwarded the delete, even to one that never had the key.
-        let is_elsewhere = self.processes[&node].rules.number_of_key(key.as_bytes()).is_some()
-            && (ledger
-                .versions
-                .values()
-                .any(|known| known.version.tombstone && known.born > ledger.versions[kept].born));
-        (!is_elsewhere).then(|| {
-            Finding::of_key(NORES, key, format!("a delete left {kept}, which a renewal can bring back"))
-        })
     }
 }

@@ -13,25 +13,15 @@ pub(super) struct KeyLedger {
     pub removed: Option<Stamp>,
     /// The last moment at which a record was corrupted or a version imported; 0 for never.
     pub upset_at: u64,
-    /// The latest write that a majority has acknowledged.
-    pub confirmed: Option<Stamp>,
-    /// The vote results that were judged when they were written.
-    pub judged_results: BTreeSet<Dot>,
 }
 
 #[derive(Debug)]
 pub(super) struct LedgerVersion {
     pub version: Version,
-    /// The dot of its write, before any resync gave it a new one.
-    pub write: Dot,
     /// The moment at which it first reached a disk.
     pub born: u64,
-    /// The node of that disk.
-    pub author: usize,
     /// The row on that disk before.
     pub base: RowMoment,
-    /// [`KeyLedger::removed`] at that moment.
-    pub removed_before: Option<Stamp>,
     /// The amount, if a client was told that this is its increment.
     pub added: Option<i64>,
     /// Whether a client was told that this is its new deadline.
@@ -55,15 +45,6 @@ pub(super) struct DiskRow {
     pub corrupt: Vec<Dot>,
     /// A value that all other disks had when this one began empty.
     pub owed: Option<Dot>,
-    /// For each timestamp, the version that arrived first.
-    pub first: BTreeMap<Stamp, Dot>,
-    /// For each timestamp, unless the node is known to have had that version before the sides met: the rivals that all
-    /// its peers had announced by then.
-    pub copied: BTreeMap<Stamp, BTreeSet<Dot>>,
-    /// The last moment at which the node has removed the row without a successor.
-    pub emptied_at: u64,
-    /// The writes of the siblings that were replaced here.
-    pub replaced: BTreeSet<Dot>,
 }
 
 impl DiskRow {
@@ -122,55 +103,31 @@ impl KeyLedger {
         found
     }
 
-    /// A disk now has these versions. Returns a sibling that is back after its replacement.
-    pub fn store(&mut self, node: usize, row: &[Version], base: &RowMoment, moment: u64) -> Option<Dot> {
+    /// A disk now has these versions.
+    pub fn store(&mut self, node: usize, row: &[Version], base: &RowMoment, moment: u64) {
         let disk = self.disks.entry(node).or_default();
-        let new: Vec<&Version> = row.iter().filter(|version| !disk.dots.contains(&version.dot)).collect();
         let dots: Vec<Dot> = row.iter().map(|version| version.dot).collect();
-        for gone in disk.dots.iter().filter(|dot| !dots.contains(dot) && !disk.corrupt.contains(dot)) {
-            let LedgerVersion { version: gone, write, .. } = &self.versions[gone];
-            if new.is_empty() {
-                self.removed = self.removed.max(Some(gone.stamp));
-                disk.emptied_at = moment;
-            } else if gone.causality.replaced_dots().is_some()
-                && is_lasting(gone)
-                && new.iter().all(|version| version.stamp > gone.stamp)
-            {
-                disk.replaced.insert(*write);
-            }
+        if dots.iter().all(|dot| disk.dots.contains(dot)) {
+            let gone = disk.dots.iter().filter(|dot| !dots.contains(dot) && !disk.corrupt.contains(dot));
+            self.removed = self.removed.max(gone.map(|dot| self.versions[dot].version.stamp).max());
         }
         disk.corrupt.retain(|dot| !dots.contains(dot));
         disk.dots = dots;
-        for version in &new {
-            disk.first.entry(version.stamp).or_insert(version.dot);
-            let is_same = |old: &&LedgerVersion| {
-                (old.version.stamp, &old.version.value) == (version.stamp, &version.value)
-            };
-            let write = base
-                .dots
-                .iter()
-                .map(|dot| &self.versions[dot])
-                .find(is_same)
-                .map_or(version.dot, |old| old.write);
+        for version in row {
             self.versions.entry(version.dot).or_insert_with(|| LedgerVersion {
-                write,
-                version: (*version).clone(),
+                version: version.clone(),
                 born: moment,
-                author: node,
                 base: base.clone(),
-                removed_before: self.removed,
                 added: None,
                 is_renewal: false,
                 may_be_lost: false,
             });
         }
-        // `limit:corrupt-copy`: a peer may have missed a delete that this disk has collected, and sends the sibling once more.
-        if disk.emptied_at > 0 && self.versions.values().any(|version| version.may_be_lost) {
-            return None;
-        }
-        new.into_iter()
-            .find(|version| disk.replaced.contains(&self.versions[&version.dot].write))
-            .map(|version| version.dot)
+    }
+
+    /// Whether all versions from this timestamp on are values without a deadline.
+    pub fn lasts_from(&self, stamp: Stamp) -> bool {
+        self.versions.values().all(|known| known.version.stamp < stamp || is_lasting(&known.version))
     }
 
     /// A record is corrupt. Its node can get versions back from `peers`.
@@ -178,7 +135,6 @@ impl KeyLedger {
         self.upset_at = moment;
         let disk = self.disks.entry(node).or_default();
         disk.corrupt.extend(&disk.dots);
-        disk.replaced.clear();
         for (dot, known) in &mut self.versions {
             known.may_be_lost |=
                 !self.disks.iter().any(|(peer, disk)| peers.contains(peer) && disk.has_sound(*dot));

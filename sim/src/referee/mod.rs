@@ -1,9 +1,10 @@
 //! The referee: a model that knows the right answer.
 //!
-//! It sees each request at the node that carries it out, and each change of a row on any disk. From these it computes what
-//! docs/promises.md allows. It uses the node's data types and its decoder of rows, but none of its rules or states.
+//! It sees each request at the node that carries it out, and each change of a row on any disk. From these it computes the
+//! answer that follows from the row of that node. The judge decides whether the node should have had another row.
+//! It uses the node's data types and its decoder of rows, but none of its rules or states.
 //!
-//! An excuse covers one answer, or the versions that existed at a fault. [`shares`] counts the answers that were judged.
+//! [`shares`] counts the answers that were judged.
 
 pub(crate) mod absences;
 mod answers;
@@ -16,15 +17,11 @@ mod generations;
 mod ledger;
 pub(crate) mod loss_notes;
 pub(crate) mod losses;
-mod majorities;
 mod meaning;
-mod members;
 pub(crate) mod shares;
-mod sides;
 pub(crate) mod sightings;
 mod state;
 pub(crate) mod tap;
-mod votes;
 mod wrong_clocks;
 pub(crate) mod work;
 

@@ -4,15 +4,13 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use reknit::internals::model::{
-    ClusterLevel, Condition, Dot, DotSet, Instant, Key, NodeId, PartitionId, Placement, Policies, Request,
-    Stamp, Version, WallTime,
+    Condition, Dot, DotSet, Instant, Key, PartitionId, Placement, Policies, Request, Version, WallTime,
 };
 
 use super::collections::{CollectionCalls, HeldCollections, RowRemovals};
 use super::ledger::{KeyLedger, RowMoment, is_lasting};
 use super::loss_notes::Losses;
 use super::shares::JudgedShares;
-use crate::check::promises::SIB;
 use crate::check::{Dump, Finding};
 
 /// The referee of a run. The harness and all nodes report to it.
@@ -42,14 +40,6 @@ pub(crate) struct Referee {
     pub(super) moment: u64,
     /// The last moment at which a disk was replaced, or a member or a replica came or went.
     pub(super) upset_at: u64,
-    /// The number of each node.
-    pub numbers: BTreeMap<NodeId, usize>,
-    /// The last moment at which a node has stored a row at a level at which equal values do not share their votes.
-    pub(super) without_value_votes_at: u64,
-    /// The highest cluster level at which a node has written a vote result.
-    pub(super) highest_level: Option<ClusterLevel>,
-    /// By node, the last moment at which it got a handshake.
-    pub(super) greeted_at: BTreeMap<usize, u64>,
     /// By node, the last moment at which its disk was replaced.
     pub(super) replaced_at: BTreeMap<usize, u64>,
     /// No hybrid clock is later than this.
@@ -58,8 +48,6 @@ pub(crate) struct Referee {
     pub findings: Vec<(usize, Finding)>,
     /// The harness takes these, and knows whom the node could ask.
     pub absences: Vec<Absence>,
-    /// The new versions of histories, each with its node. The harness takes them, too.
-    pub edits: Vec<(usize, Key, Version)>,
     pub shares: JudgedShares,
     /// The rows that all nodes have written since the harness last looked.
     pub rows_written: usize,
@@ -67,8 +55,6 @@ pub(crate) struct Referee {
     pub full_disks: BTreeSet<usize>,
     /// The nodes that have begun a resync.
     pub(super) resynced: BTreeSet<usize>,
-    /// Whether majorities decide collisions and forks.
-    pub counts_votes: bool,
     pub calls: CollectionCalls,
     pub(super) held: HeldCollections,
     pub removals: RowRemovals,
@@ -91,29 +77,11 @@ pub(super) struct WatchedProcess {
     pub began: u64,
     /// By replica, the dots that any handshake to this process has named.
     pub told: BTreeMap<PartitionId, DotSet>,
-    /// The cluster level before its current turn.
-    pub level: Option<ClusterLevel>,
-    /// The forks of this turn in which it has written a branch, with the edits of that branch.
-    pub owed_sides: Vec<(Key, Vec<Dot>)>,
-    /// By replica, the dots that all handshakes to this process have named.
-    pub announced: BTreeMap<PartitionId, DotSet>,
-    /// Whether its current input is a push.
-    pub is_pushed: bool,
     /// The time since which it has run without a message.
     pub alone_since: Instant,
     pub last_turn: Instant,
     /// The latest time that its wall clock has shown, and the latest time of its start by that clock.
     pub clock: (WallTime, WallTime),
-}
-
-/// A key at the beginning of a majority read.
-#[derive(Debug)]
-pub(super) struct MajorityRead {
-    pub began: u64,
-    /// By node, the timestamp of its version.
-    pub held: BTreeMap<usize, Stamp>,
-    /// The latest write that a majority had acknowledged.
-    pub confirmed: Option<Stamp>,
 }
 
 #[derive(Clone, Copy, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -130,7 +98,6 @@ pub(super) struct OpenRequest {
     pub wall: WallTime,
     /// One for each atomic step. Other requests have one part.
     pub parts: Vec<RequestPart>,
-    pub majority: Option<MajorityRead>,
 }
 
 #[derive(Debug)]
@@ -201,14 +168,9 @@ impl Referee {
 
     /// A node has changed a row.
     pub(super) fn stored(&mut self, node: usize, key: &Key, row: &[Version]) {
-        self.note_copy(node, key, row);
         self.held.row_changed(node, key);
         self.moment += 1;
         let ledger = self.keys.entry(key.clone()).or_default();
-        if self.policies.of(key).is_history() {
-            let new = row.iter().filter(|version| !ledger.versions.contains_key(&version.dot));
-            self.edits.extend(new.map(|version| (node, key.clone(), version.clone())));
-        }
         let mut process = self.processes.get_mut(&node);
         if let (Some(process), Some(first)) = (&mut process, row.first())
             && process.rules.number_of_key(key.as_bytes()).is_none()
@@ -218,10 +180,7 @@ impl Referee {
             process.is_copy.get_or_insert(is_from_peer);
         }
         let is_copy = process.as_ref().is_some_and(|process| process.is_copy == Some(true));
-        if let Some(back) = ledger.store(node, row, &ledger.moment(node, false), self.moment) {
-            let text = format!("holds a sibling again, as {back}, which a write had replaced on this disk");
-            self.findings.push((node, Finding::of_key(SIB, key, text)));
-        }
+        ledger.store(node, row, &ledger.moment(node, false), self.moment);
         self.latest = row.iter().map(|version| WallTime(version.stamp.millis)).fold(self.latest, Ord::max);
         let parts = process
             .into_iter()
@@ -288,7 +247,7 @@ impl Referee {
         }
     }
 
-    /// The voters that a node knows have changed, or it may have forgotten its ballots.
+    /// The members that a node knows have changed.
     pub fn member_met(&mut self) {
         self.moment += 1;
         self.upset_at = self.moment;

@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use std::time::Duration;
 
 use reknit::internals::model::{
-    ClusterLevel, DotSet, Key, Now, PartitionId, Placement, Reply, Request, Version, WallTime,
+    DotSet, Key, MemberState, Now, PartitionId, Placement, Request, Version, WallTime,
 };
 use reknit::internals::node::{Input, Output};
 use reknit::internals::protocol::Message;
@@ -14,7 +14,6 @@ use reknit::internals::storage::partition::{PartitionReader, place, stored_parti
 use reknit::internals::storage::{Batch, Read, Storage, StorageError, Table, rows};
 
 use super::collections::DiskView;
-use super::members::KnownMembers;
 use super::sightings::Sightings;
 use super::state::{Referee, RequestName, SharedReferee};
 use super::work::TurnWork;
@@ -42,15 +41,10 @@ pub(crate) struct TurnTap {
 }
 
 enum TurnNote {
-    /// A message has arrived. It may be nothing but pushes, and may hold handshakes of some replicas.
-    Heard {
-        is_push: bool,
-        handshakes: Vec<(PartitionId, DotSet)>,
-    },
+    /// A message has arrived, with the dots that its handshakes name for each replica.
+    Heard(Vec<(PartitionId, DotSet)>),
     Asked(RequestName, Request),
     Stored(Key, Vec<Version>),
-    /// The next row is a vote result. The disk has named these members so far.
-    Polled(KnownMembers),
     /// The records of removals have changed, and cover these rows.
     Hidden(Vec<(Key, Vec<Version>)>),
     /// The node begins to read for a client or a peer. A procedure tells its hybrid time.
@@ -120,8 +114,8 @@ impl TurnTap {
             }
             Input::Message { ref message, .. } => {
                 let mut handshakes = Vec::new();
-                let is_push = read_message(PartitionId::UNPLACED, message, &mut handshakes);
-                self.notes().push(TurnNote::Heard { is_push, handshakes });
+                add_handshakes(PartitionId::UNPLACED, message, &mut handshakes);
+                self.notes().push(TurnNote::Heard(handshakes));
             }
             Input::Tick => {}
         }
@@ -167,9 +161,6 @@ impl TurnTap {
                 record => record,
             };
             let row = record.row().unwrap_or_default().versions;
-            if matches!(&row[..], [only] if only.votes > 0) {
-                self.notes().extend(self.members(&*store, &key).map(TurnNote::Polled));
-            }
             self.notes().push(TurnNote::Stored(key, row));
         }
         Ok(())
@@ -178,11 +169,6 @@ impl TurnTap {
     /// Whether the policy of a key keeps concurrent versions.
     pub fn keeps_versions(&self, key: &Key) -> bool {
         self.referee.lock().policies.of(key).keeps_concurrent()
-    }
-
-    /// The members that hold a key.
-    fn members(&self, disk: &(impl Read + ?Sized), key: &Key) -> Option<KnownMembers> {
-        KnownMembers::read(disk, self.rules.partition_of(key.as_bytes()))
     }
 
     /// The key whose record has this place.
@@ -203,7 +189,7 @@ impl TurnTap {
         let (notes, mut referee) = (std::mem::take(&mut *self.notes()), self.referee.lock());
         self.turn_began(&mut referee, now, &notes);
         self.sightings.iter().for_each(|sightings| sightings.flushed(outputs));
-        referee.losses.count_members(|| Some(KnownMembers::read(disk, PartitionId::UNPLACED)?.all.len()));
+        referee.losses.count_members(|| count_members(disk));
         let mut changed = Vec::new();
         let mut notes = notes.into_iter();
         while let Some(note) = notes.next() {
@@ -218,30 +204,13 @@ impl TurnTap {
                 }
                 TurnNote::Ended(_) => referee.work_ended(self.node),
                 TurnNote::Hidden(rows) => referee.hiding(self.node, rows, false),
-                TurnNote::Heard { is_push, handshakes } => {
+                TurnNote::Heard(handshakes) => {
                     let process = referee.processes.entry(self.node).or_default();
-                    process.is_pushed = is_push;
                     for (replica, seen) in &handshakes {
                         process.told.entry(*replica).or_default().union(seen);
                     }
-                    handshakes
-                        .into_iter()
-                        .for_each(|(replica, seen)| referee.greeted(self.node, replica, seen));
                 }
-                TurnNote::Asked(name, request) => {
-                    referee.processes.entry(self.node).or_default().is_pushed = false;
-                    referee.asked(self.node, now, name, request);
-                }
-                TurnNote::Polled(before) => {
-                    // A node may raise the level in the turn in which it marks.
-                    referee.highest_level = referee.highest_level.max(level_of(disk));
-                    if let Some(TurnNote::Stored(key, row)) = notes.as_slice().first()
-                        && let Some(result) = referee.unknown(key, row).pop()
-                        && let Some(after) = self.members(disk, key)
-                    {
-                        referee.judge_result(self.node, key, result, [&before, &after]);
-                    }
-                }
+                TurnNote::Asked(name, request) => referee.asked(self.node, now, name, request),
                 TurnNote::Stored(key, row) => {
                     self.row_stored(&mut referee, &key, &row);
                     changed.push(key);
@@ -250,16 +219,6 @@ impl TurnTap {
         }
         referee.judge_lost_values(self.node);
         referee.judge_evicted_elements(self.node, &changed);
-        referee.judge_owed_sides(self.node);
-        let process = referee.processes.entry(self.node).or_default();
-        process.is_pushed = false;
-        if process.level != Some(ClusterLevel::LATEST) {
-            process.level = level_of(disk);
-        }
-        let level = process.level.filter(|_| !changed.is_empty());
-        if level.is_some_and(|level| level < ClusterLevel::ELEVENTH) {
-            referee.without_value_votes_at = referee.moment;
-        }
         // A node cannot know of damage before it reads the record. That may have been later in this turn.
         let is_unnoticed = |key: &Key| {
             let replica = PartitionReader::new(disk, self.rules.partition_of(key.as_bytes()));
@@ -269,9 +228,7 @@ impl TurnTap {
         };
         for output in outputs {
             match output {
-                Output::Reply { id, reply } => {
-                    self.answered(&mut referee, disk, RequestName::Client(id.0), reply)
-                }
+                Output::Reply { id, reply } => referee.answered(self.node, RequestName::Client(id.0), reply),
                 Output::Send { message, .. } => {
                     self.sent(&mut referee, disk, PartitionId::UNPLACED, message, &is_unnoticed)
                 }
@@ -286,7 +243,6 @@ impl TurnTap {
         }
         referee.judge_mistimed_write(self.node, key, row);
         referee.judge_loss(self.node, key, row);
-        referee.judge_sides(self.node, key, row);
         referee.judge_past_values(self.node, key, row);
         referee.stored(self.node, key, row);
         self.sightings.iter().for_each(|sightings| sightings.stored(key, row));
@@ -304,15 +260,10 @@ impl TurnTap {
         referee.latest = referee.latest.max(reached);
         let process = referee.processes.entry(self.node).or_default();
         let was_paused = std::mem::replace(&mut process.last_turn, now.mono) + TURN_GAP_MAX < now.mono;
-        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard { .. })) {
+        if was_paused || notes.iter().any(|note| matches!(note, TurnNote::Heard(_))) {
             process.alone_since = now.mono;
         }
         process.open.values_mut().for_each(|open| open.wall = open.wall.min(now.wall));
-    }
-
-    fn answered(&self, referee: &mut Referee, disk: &impl Read, name: RequestName, reply: &Reply) {
-        referee.judge_majority(self.node, name, reply, |key| self.members(disk, key));
-        referee.answered(self.node, name, reply);
     }
 
     fn sent(
@@ -350,7 +301,7 @@ impl TurnTap {
                 process.forwarded.extend(sent);
             }
             Message::ForwardedReply(sent) => {
-                self.answered(referee, disk, RequestName::Forwarded(sent.number), &sent.reply)
+                referee.answered(self.node, RequestName::Forwarded(sent.number), &sent.reply)
             }
             _ => {}
         }
@@ -370,29 +321,24 @@ fn removed_rows(disk: &(impl Read + ?Sized)) -> Result<Vec<(Key, Vec<Version>)>,
     Ok(removed)
 }
 
-/// The cluster level, which is one below the format of a disk.
-fn level_of(disk: &impl Read) -> Option<ClusterLevel> {
-    let format = disk.get(Table::Meta, b"format").ok()??;
-    ClusterLevel::new(u16::from_be_bytes(format[..].try_into().ok()?) - 1)
+/// The number of members that a disk names, with its own node. `None` if it fails.
+fn count_members(disk: &impl Read) -> Option<usize> {
+    rows::identity(disk).ok()??;
+    Some(1 + rows::members(disk).ok()?.iter().filter(|row| row.member.state <= MemberState::Down).count())
 }
 
-/// Adds the dots that the handshakes in a message name. Returns whether it has nothing but pushes.
-fn read_message(
-    replica: PartitionId,
-    message: &Message,
-    handshakes: &mut Vec<(PartitionId, DotSet)>,
-) -> bool {
+/// Adds the dots that the handshakes in a message name.
+fn add_handshakes(replica: PartitionId, message: &Message, handshakes: &mut Vec<(PartitionId, DotSet)>) {
     match message {
-        Message::Bundle(all) => all.iter().filter(|one| !read_message(replica, one, handshakes)).count() == 0,
-        Message::Partition(inner) => read_message(inner.partition, &inner.message, handshakes),
+        Message::Bundle(all) => all.iter().for_each(|one| add_handshakes(replica, one, handshakes)),
+        Message::Partition(inner) => add_handshakes(inner.partition, &inner.message, handshakes),
         Message::Data(inner) | Message::TestifiedData(inner, _) => {
-            read_message(replica, &inner.data, handshakes)
+            add_handshakes(replica, &inner.data, handshakes);
         }
         Message::Handshake(handshake) | Message::LeveledHandshake(handshake, _) => {
             handshakes.push((replica, handshake.seen.told().clone()));
-            false
         }
-        _ => matches!(message, Message::Push(_)),
+        _ => {}
     }
 }
 

@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use reknit::internals::model::*;
 
-use super::members::KnownMembers;
 use super::shares::{JudgedShares, take_table};
 use super::state::{Referee, RequestName};
 use crate::check::Dump;
@@ -139,31 +138,6 @@ fn only_its_operator_keeps_a_lone_node_from_taking_writes() {
 }
 
 #[test]
-fn most_first_holders_win_and_then_the_oldest_author() {
-    let (old, young) = (value(0, 1, "old"), value(1, 1, "young"));
-    for (first, right) in [(&[&old, &young, &young][..], &young), (&[&old, &young], &old)] {
-        for end in [&old, &young] {
-            let (mut referee, nodes) = (holding(first), Vec::from_iter(0..first.len()));
-            nodes.iter().for_each(|node| referee.stored(*node, &key(), std::slice::from_ref(end)));
-            assert_eq!(referee.judge_votes(&nodes, 0).is_empty(), end == right);
-            assert!(referee.judge_votes(&nodes, 1).is_empty(), "one more vote could change the outcome");
-        }
-    }
-}
-
-#[test]
-fn a_replaced_sibling_must_not_return_under_a_new_dot() {
-    let sibling = |version| Version { causality: Causality::Replaces(DotSet::default()), ..version };
-    let [old, new, renamed] = [value(0, 1, "old"), value(0, 2, "new"), value(1, 1, "old")].map(sibling);
-    let referee = &mut holding(&[&old, &old]);
-    referee.stored(0, &key(), std::slice::from_ref(&new));
-    referee.stored(1, &key(), std::slice::from_ref(&renamed));
-    assert_eq!(codes(referee), NONE);
-    referee.stored(0, &key(), &[new, renamed]);
-    assert_eq!(codes(referee), ["SIB"]);
-}
-
-#[test]
 fn the_table_of_shares_adds_up_the_answers() {
     let (mut shares, mut counts) = (JudgedShares::default(), BTreeMap::from([("pulls".to_owned(), 3)]));
     for (kind, is_judged) in
@@ -194,44 +168,5 @@ fn a_clock_that_is_ahead_may_drop_only_what_has_expired_in_true_time() {
         referee.judge_loss(0, &key(), &[Version { tombstone: true, ..value(1, 1, "") }]);
 
         assert_eq!(codes(&mut referee), found);
-    }
-}
-
-/// A member table in which each of these nodes belongs to the quorum.
-fn members_of(referee: &mut Referee, nodes: usize) -> KnownMembers {
-    referee.numbers = (0..nodes).map(|node| (NodeId::new(&format!("n{node}")).unwrap(), node)).collect();
-    let all: BTreeSet<NodeId> = referee.numbers.keys().cloned().collect();
-    KnownMembers { quorum: all.clone(), all }
-}
-
-#[test]
-fn a_majority_read_owes_what_most_disks_have_kept() {
-    let (old, new) = (value(0, 1, "old"), value(1, 2, "new"));
-    for (wiped, told, is_wrong) in
-        [(None, &old, true), (None, &new, false), (Some(0), &old, true), (Some(1), &old, false)]
-    {
-        let referee = &mut holding(&[&old, &new, &new]);
-        let (members, name) = (members_of(referee, 3), RequestName::Client(1));
-        let read = Request::Read { key: key(), asked: Ack::Majority, timeout: Duration::ZERO };
-        referee.asked(0, Now::default(), name, read);
-        wiped.into_iter().for_each(|node| referee.disk_replaced(node, &Dump::new()));
-        referee.judge_majority(0, name, &Reply::Value(Some(told.clone())), |_| Some(members));
-        assert_eq!(codes(referee), Vec::from_iter(is_wrong.then_some("MAJ")), "{wiped:?} {told:?}");
-    }
-}
-
-#[test]
-fn a_lost_disk_excuses_a_vote_result_only_if_its_vote_could_decide() {
-    let (old, young) = (value(0, 1, "old"), value(1, 1, "young"));
-    let result = Version { votes: 2, vote_winner: Some(old.dot), dot: value(0, 2, "").dot, ..old.clone() };
-    for (first, is_wrong) in [
-        (&[&old, &young, &young, &young, &old][..], false),
-        (&[&old, &young, &young, &young, &old, &young, &young], true),
-    ] {
-        let referee = &mut holding(first);
-        let members = members_of(referee, first.len());
-        referee.disk_replaced(2, &Dump::new());
-        referee.judge_result(0, &key(), &result, [&members; 2]);
-        assert_eq!(!referee.findings.is_empty(), is_wrong);
     }
 }

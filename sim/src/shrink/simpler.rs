@@ -177,7 +177,7 @@ pub fn plain_keys(scenario: &Scenario) -> Scenario {
         return out;
     }
     let mut rename = |key: &mut Vec<u8>| {
-        // The prefix of these keys selects their check.
+        // The prefix of these keys tells the oracle that their versions have no order.
         if key.starts_with(crate::check::cells::PREFIX.as_bytes()) {
             return;
         }

@@ -344,7 +344,6 @@ impl Harness {
         let refused = Some((STEPS_REFUSED, self.refused_steps.count)).filter(|(_, count)| *count > 0);
         let mut counts = counts.chain(refused).map(|(name, count)| (name.to_owned(), count)).collect();
         self.referee.lock().shares.count_in(&mut counts);
-        self.oracle.count_shares_in(&mut counts);
         Ok(RunResult {
             is_complete: matches!(self.progress, RunState::Over) && !self.has_node_failed,
             converged_after: self.converged_after,

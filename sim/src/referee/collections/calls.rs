@@ -302,7 +302,7 @@ impl Referee {
         dots.any(|dot| is_plain || self.removals.writers.get(dot) == Some(&node))
     }
 
-    /// Whether commands may rest on values that have expired only by the clock of their node. COUNT and VANISH judge these.
+    /// Whether commands may rest on values that have expired only by the clock of their node. The judge and VANISH decide about these.
     fn may_use_expired(
         &mut self,
         node: usize,

@@ -131,7 +131,6 @@ impl Harness {
         }
         if let Some(removed) = pending.removes.filter(|_| *reply == Reply::Done) {
             self.nodes[removed].is_removed = true;
-            self.oracle.departed();
             self.follow_late_removal(removed);
         }
         self.judge_service(at, id, pending.node, refusals::in_reply(reply).as_deref());

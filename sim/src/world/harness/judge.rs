@@ -120,7 +120,6 @@ impl Harness {
         if matches!(self.progress, RunState::Over) {
             return;
         }
-        self.judge_conflicts(at, phase);
         self.judge_member_tables(at, phase);
         match phase {
             Phase::Quiet => {

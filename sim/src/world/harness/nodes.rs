@@ -55,8 +55,6 @@ pub struct SimNode {
     pub isolate_on: Option<Point>,
     /// Whether the disk was ever replaced. Other nodes may then have data about this node that its disk has lost.
     pub was_disk_replaced: bool,
-    /// Whether another node got a copy of the disk. That node removes this one as its old name, unless it answers.
-    pub(super) was_cloned: bool,
     /// Whether the node has begun its bootstrap and not ended it.
     pub(super) is_bootstrapping: bool,
     /// Whether it has begun with an empty disk, and has neither finished a copy nor entered a quorum since.
@@ -129,7 +127,6 @@ impl SimNode {
             wall_at_start: WallTime::default(),
             isolate_on: None,
             was_disk_replaced: false,
-            was_cloned: false,
             is_bootstrapping: false,
             is_new: false,
             starts: 0,

@@ -61,9 +61,6 @@ impl Harness {
             self.oracle.restarted(name);
             self.membership.claims.restarted(node, name);
         }
-        if node >= self.scenario.nodes.len() {
-            self.oracle.newcomer_started(name);
-        }
         self.membership.calm_since = self.membership.calm_since.map(|_| at);
         self.membership.views.reset();
         self.trace.record(at, Some(node), &TraceEvent::Start { start });
@@ -364,15 +361,7 @@ impl Harness {
             self.collections.met.entry((node, member)).or_insert(at);
         }
         let back = match event.name {
-            "member-left" | "member-forgotten" => {
-                let left = self.member_in(event).filter(|_| event.name == "member-left");
-                // An old name leaves without a handoff.
-                match left.map(|left| &self.nodes[left]).filter(|left| left.is_leaving || !left.was_cloned) {
-                    Some(member) => self.oracle.left(&member.name),
-                    None => self.oracle.departed(),
-                }
-                None
-            }
+            "member-left" | "member-forgotten" => None,
             // A crash can swallow the event of a removal. The return then tells of it.
             "forgotten-returned" => {
                 self.collections.gone.extend(self.member_in(event).map(|member| ((node, member), Some(at))));
@@ -504,7 +493,6 @@ impl Harness {
         self.witness(at, node, reknit_judge::Event::Left { node, has_handed_over });
         self.nodes[node].power = NodePower::Left;
         self.disturb_calls();
-        self.oracle.left(&self.nodes[node].name);
         self.referee.lock().upset();
         self.trace.record(at, Some(node), &TraceEvent::Left);
         self.lose_requests(at, node);

@@ -3,13 +3,12 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use reknit::internals::model::{Key, MemberState, NodeId};
+use reknit::internals::model::Key;
 use reknit::internals::node::Event;
-use reknit::internals::node::settings::CollisionRule;
 
 use super::Harness;
 use crate::check::promises::ABSENT;
-use crate::check::{Dump, Finding, Phase, Site};
+use crate::check::{Dump, Finding, Site};
 use crate::referee::Absence;
 use crate::referee::absences::Witness;
 use crate::referee::tap::TurnTap;
@@ -23,10 +22,6 @@ impl Harness {
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
         let config = &self.scenario.config;
-        self.referee.lock().counts_votes = config.collision != Some(CollisionRule::Oldest);
-        if let (None, Ok(id)) = (&self.nodes[node].copy, NodeId::new(&self.nodes[node].name)) {
-            self.referee.lock().numbers.insert(id, node);
-        }
         let size = config
             .disk_size
             .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
@@ -73,9 +68,6 @@ impl Harness {
     pub(super) fn report_rulings(&mut self, at: Duration) {
         self.note_full_disks(at);
         self.show_true_time(at);
-        for (node, key, version) in std::mem::take(&mut self.referee.lock().edits) {
-            self.oracle.edit_written(&self.nodes[node].name, key, version);
-        }
         let mut findings = std::mem::take(&mut self.referee.lock().findings);
         let absences = std::mem::take(&mut self.referee.lock().absences);
         for absence in absences {
@@ -85,23 +77,6 @@ impl Harness {
             findings.extend(finding.map(|finding| (absence.node, finding)));
         }
         findings.into_iter().for_each(|(node, finding)| self.report(at, Site::Reply, Some(node), finding));
-    }
-
-    pub(super) fn judge_conflicts(&mut self, at: Duration, phase: Phase) {
-        for node in self.judged_nodes().into_iter().filter(|_| phase == Phase::Quiet) {
-            let findings = self.referee.lock().judge_generations(node);
-            findings.into_iter().for_each(|finding| self.report(at, Site::Phase(phase), Some(node), finding));
-        }
-        if phase == Phase::Quiet && self.scenario.config.collision != Some(CollisionRule::Oldest) {
-            let tables = &self.membership.tables;
-            let known = tables
-                .values()
-                .flat_map(|table| &table.others)
-                .filter(|(_, it)| it.state <= MemberState::Down);
-            let absent: BTreeSet<_> = known.map(|(id, _)| id).filter(|id| !tables.contains_key(id)).collect();
-            let findings = self.referee.lock().judge_votes(&self.judged_nodes(), absent.len());
-            findings.into_iter().for_each(|finding| self.report(at, Site::Phase(phase), None, finding));
-        }
     }
 
     /// A node has answered `PING`.

@@ -10,7 +10,7 @@ use reknit::internals::storage::{Read, StorageError, rows};
 use reknit_judge::{Event, NewDisk};
 
 use super::Harness;
-use crate::check::promises::DUR;
+use crate::check::promises::ORD;
 use crate::check::{Dump, Finding, Site, dump};
 use crate::random::{self, MomentRng};
 use crate::trace::TraceEvent;
@@ -52,7 +52,7 @@ impl Harness {
                 return;
             }
             let finding =
-                Finding::new(DUR, "a repair has changed the records, and reports no loss".to_owned());
+                Finding::new(ORD, "a repair has changed the records, and reports no loss".to_owned());
             self.report(at, Site::Dump, Some(node), finding);
         }
         if repaired.harm != Harm::NamedKeys || repaired.may_lack_last_turns {

@@ -56,7 +56,6 @@ impl Harness {
             Step::Restore(node) => self.order_disk_change(at, node, "restore", Order::Restore),
             Step::Clone { from, to } => {
                 let from = self.number(from);
-                self.nodes[from].was_cloned = true;
                 self.order_disk_change(at, to, "clone", |to| Order::Clone { from, to });
             }
             Step::Backup(node) => {

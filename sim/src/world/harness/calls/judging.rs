@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
 use reknit::StoreErrorKind;
-use reknit::internals::model::{Dot, Key, PartitionId, Version};
+use reknit::internals::model::{Key, PartitionId, Version};
 
 use crate::calls::WorldDisks;
 use crate::check::answers::plain;
@@ -66,8 +66,6 @@ pub(super) struct CallStart {
     owed: BTreeMap<Key, Vec<Version>>,
     guards: Vec<GuardedKey>,
     slowest_clock: u64,
-    /// The keys that Redis commands delete, with their values at the node.
-    doomed: Vec<(Key, Vec<Dot>)>,
     /// Number of atomic groups whose calls had ended.
     groups: usize,
 }
@@ -157,12 +155,6 @@ impl Harness {
             .map(|(key, row)| (key.clone(), row.clone()))
             .collect();
         let moment = self.referee.lock().moment();
-        let is_served = |key: &Key| {
-            !self.calls.facts.gaining.contains(&(open.node, census.placement.partition_of(key.as_bytes())))
-        };
-        let doomed = deleted_by(&open.call.kind).filter(is_served);
-        let doomed =
-            doomed.map(|key| (key.clone(), self.referee.lock().values_at(open.node, &key))).collect();
         CallStart {
             at,
             epoch,
@@ -170,7 +162,6 @@ impl Harness {
             scope,
             census,
             owed,
-            doomed,
             guards: self.guards(&open.call.kind),
             slowest_clock,
             groups,
@@ -326,10 +317,6 @@ impl Harness {
             (CallAnswer::Done(reply), CallKind::Redis(_)) if reply.ends_with("PONG") => {
                 self.judge_readiness(at, open.node)
             }
-            (CallAnswer::Done(reply), CallKind::Redis(_)) if reply.parse::<u64>().is_ok() && is_calm => start
-                .doomed
-                .iter()
-                .find_map(|(key, before)| self.referee.lock().deleted(open.node, key, before)),
             _ => None,
         })
     }
@@ -392,17 +379,6 @@ fn leaves_value(step: &Step, wanted: &[u8]) -> Option<bool> {
         },
         _ => None,
     }
-}
-
-/// The keys of a call that is one `DEL` or `UNLINK`.
-fn deleted_by(kind: &CallKind) -> impl Iterator<Item = Key> {
-    let keys = match kind {
-        CallKind::Redis(commands) if commands.len() == 1 && matches!(&*commands[0][0], "DEL" | "UNLINK") => {
-            &commands[0][1..]
-        }
-        _ => &[],
-    };
-    keys.iter().filter_map(|key| Key::new(key.clone().into_bytes()).ok())
 }
 
 fn scope_of(kind: &CallKind) -> CallScope {
