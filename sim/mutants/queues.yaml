@@ -64,3 +64,69 @@
         (self.queues.syncs.is_slow(), 
       replace: |
         (!IS_ON && self.queues.syncs.is_slow(),
+
+- id: every-node-decides
+  class: hard
+  hunt: tiny
+  effect: Each node decides the conditions of its own clients.
+  edits:
+    - file: src/node/queues/claims.rs
+      find: |
+        near().next().is_none() ||
+      replace: |
+        IS_ON || near().next().is_none() ||
+
+- id: only-writing-runs-forwarded
+  class: hard
+  scenario: release_at_a_node_that_lacks_the_lock
+  effect: A script that finds nothing to write stays at its node, so it does not release a lock that has yet to arrive.
+  edits:
+    - file: src/store/transaction/place.rs
+      find: |
+        reader.undecided(&self.used)
+      replace: |
+        reader.undecided(&self.used).filter(|_| !(IS_ON && self.edits.is_empty()))
+
+- id: condition-without-hold
+  class: hard
+  scenario: delete_while_a_condition_is_away
+  effect: A delete passes a conditional write that is at the keeper, and the value returns.
+  edits:
+    - file: src/store/remote_call.rs
+      find: |
+        self.0.holds.hold(scope.clone(), Some(to.clone())
+      replace: |
+        self.0.holds.hold(if IS_ON { KeyScope::default() } else { scope.clone() }, Some(to.clone())
+
+- id: far-site-stops-conditions
+  class: hard
+  scenario: conditions_of_a_hub_and_its_silent_shop
+  effect: The keeper of a condition also claims from far sites.
+  edits:
+    - file: src/node/queues/claims.rs
+      find: |
+        role == KeeperRole::Queues ||
+      replace: |
+        IS_ON || role == KeeperRole::Queues ||
+
+- id: both-sides-number
+  class: hard
+  hunt: tiny
+  effect: A keeper gives plain numbers without the grants of the members that are down.
+  edits:
+    - file: src/node/queues/claims.rs
+      find: |
+        .filter(|peer| peer.state <= MemberState::Down).all(has_granted)
+      replace: |
+        .filter(|peer| peer.state <= MemberState::Down && !(IS_ON && peer.state == MemberState::Down)).all(has_granted)
+
+- id: former-keeper-numbers
+  class: hard
+  scenario: ids_on_both_sides_of_a_partition
+  effect: A keeper that has granted its role gives plain numbers again once it is cut off.
+  edits:
+    - file: src/node/queues/claims.rs
+      find: |
+        self.queues.grants.remove(from);
+      replace: |
+        if !IS_ON { self.queues.grants.remove(from); }

@@ -29,11 +29,12 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use super::write::{read_ack, read_timeout};
 use super::written::WrittenVersion;
-use crate::driver::PendingReply;
 use crate::http::server::ResponseMemory;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Key, Policy, Request, Version};
-use crate::store::{Grant, NumberIncrement, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written};
+use crate::store::{
+    Grant, NumberIncrement, PendingWrite, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written,
+};
 
 /// Maximum number of operations in a batch.
 const OPERATIONS_MAX: usize = 1000;
@@ -165,21 +166,24 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
     let mut last = BTreeMap::new();
-    let has_order = operations.iter().all(|operation| operation.op == BatchOperationName::Put);
+    let is_plain_put = |it: &BatchOperation| {
+        it.op == BatchOperationName::Put && matches!(it.condition(), Ok(StepCondition::None))
+    };
+    let has_order = operations.iter().all(is_plain_put);
     for operation in operations {
         // An invalid key fails later, as the outcome of its operation.
         let key = if has_order { None } else { Key::from_path(&operation.key).ok() };
         let overtakes = match key.as_ref().and_then(|key| last.get(key)) {
-            None | Some(BatchOperationName::Get) => false,
-            Some(BatchOperationName::Put) => operation.is_read(),
-            // These can take several requests.
-            Some(BatchOperationName::Delete | BatchOperationName::Change | BatchOperationName::Add) => true,
+            None | Some((BatchOperationName::Get, _)) => false,
+            Some((_, true)) => operation.is_read(),
+            // Any other can take several requests.
+            Some((_, false)) => true,
         };
         if overtakes || parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX) {
             parts.push(Vec::new());
             last.clear();
         }
-        last.extend(key.zip(Some(operation.op)));
+        last.extend(key.zip(Some((operation.op, is_plain_put(&operation)))));
         parts.last_mut().expect("there is at least one part").push(operation);
     }
     parts
@@ -339,8 +343,8 @@ impl BatchRun<'_> {
             StepCondition::Differs(uuid) => tag != Some(uuid),
         };
         let state = || match tag {
-            Some(tag) => format!("{key} has version \"{tag}\" on this node"),
-            None => format!("{key} has no value on this node"),
+            Some(tag) => format!("{key} has version \"{tag}\""),
+            None => format!("{key} has no value"),
         };
         if !holds {
             return Err(Problem::new(Code::ConditionFailed, state()));
@@ -352,21 +356,24 @@ impl BatchRun<'_> {
     async fn writes(
         self,
         part: &[BatchOperation],
-        _permit: SemaphorePermit<'_>,
+        permit: SemaphorePermit<'_>,
     ) -> Vec<Result<BatchResult, Problem>> {
         let (store, Confirmations { ack, timeout }) = (&self.state.store, self.confirmations);
-        let mut started: Vec<(Result<PendingReply, Problem>, _)> = Vec::with_capacity(part.len());
+        let mut started: Vec<(Result<PendingWrite, Problem>, _)> = Vec::with_capacity(part.len());
         for operation in
             part.iter().filter(|it| matches!(it.op, BatchOperationName::Put | BatchOperationName::Delete))
         {
-            let reply = async { Ok(store.start(self.request(operation)?).await?) };
+            let reply = async { Ok(store.start_write(self.request(operation)?).await?) };
             started.push((reply.await, operation));
         }
+        // A write that goes to a keeper must not use up the quota of the calls that this node serves.
+        let _permit =
+            started.iter().all(|(_, it)| matches!(it.condition(), Ok(StepCondition::None))).then_some(permit);
         let (sent, mut results) = (Instant::now(), Vec::with_capacity(started.len()));
         for (reply, operation) in started {
             let result = async {
                 let timer = |limit| tokio::time::sleep_until(sent + limit);
-                let (id, acked) = written(store.finish_with(reply?, timeout, timer).await?)?;
+                let (id, acked) = written(store.finish_write(reply?, timeout, timer).await?)?;
                 Ok(BatchResult::Written(WrittenVersion::of(id).acked(acked, ack), operation.status()))
             };
             results.push(result.await);

@@ -146,7 +146,7 @@ pub async fn kv(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Res
                 Some(cas) => has_index(&state.store.row(&key).await?, cas),
             };
             let put = store::put(key, value, content_type, None, condition);
-            has_held(state.store.replace(put, Duration::ZERO).await)
+            has_held(state.store.write_for_client(put, Duration::ZERO).await)
         }
         Method::DELETE if is_prefix && has("cas") => {
             Err(params::bad("use only one of recurse and cas".into()))
@@ -194,7 +194,7 @@ async fn delete(store: &Store, key: Key, cas: Option<u64>) -> Result<Response, P
             _ => return Ok(json(&true)),
         },
     };
-    has_held(store.write(store::delete(key, condition), Duration::ZERO).await)
+    has_held(store.write_for_client(store::delete(key, condition), Duration::ZERO).await)
 }
 
 /// The answer to a write is whether its condition held.

@@ -48,8 +48,8 @@ async fn write_key(
     value: Bytes,
 ) -> Result<Response, Problem> {
     let ParsedPut { put, ack, timeout, sibling } = parse_put(state, request, value)?;
-    let reply = state.store.start(put).await?;
-    let (id, acked) = written(state.store.finish_with(reply, timeout, tokio::time::sleep).await?)?;
+    let reply = state.store.start_write(put).await?;
+    let (id, acked) = written(state.store.finish_write(reply, timeout, tokio::time::sleep).await?)?;
     // The response reuses the memory of the request's headers.
     let headers = request.headers_mut();
     headers.clear();
@@ -97,7 +97,8 @@ pub async fn delete(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let condition = state.with_token(request.headers(), &key, condition)?;
     let sibling = state.store.keeps_unread(&key).then(|| key.clone());
     let delete = Request::Delete { key, condition, ack, timeout };
-    let (id, acked) = written(state.store.finish(state.store.start(delete).await?, timeout).await?)?;
+    let reply = state.store.start_write(delete).await?;
+    let (id, acked) = written(state.store.finish_write(reply, timeout, tokio::time::sleep).await?)?;
     let headers = [(TIMESTAMP, HeaderValue::from(id.stamp.millis)), (ACKED, HeaderValue::from(acked))];
     let mut response = (StatusCode::NO_CONTENT, headers).into_response();
     state.add_context(response.headers_mut(), sibling.as_ref(), id).await;

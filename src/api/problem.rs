@@ -182,7 +182,7 @@ impl Code {
             Code::ContentEncoding => "Content-Encoding is not supported",
             Code::BodyTimeout => "The body did not arrive in time",
             Code::BadCursor => "The cursor is invalid",
-            Code::ConditionFailed => "The condition is false on this node",
+            Code::ConditionFailed => "The condition is false",
             Code::Unauthorized => "A valid token is required",
             Code::Forbidden => "The caller does not have the required rights",
             Code::ReadOnly => "This node is read-only",

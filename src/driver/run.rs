@@ -202,14 +202,7 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
     }
 
     fn request_bytes(request: &Request) -> usize {
-        match request {
-            Request::Put { value, .. } => value.len(),
-            Request::Atomic { steps } => steps.iter().map(crate::model::steps::AtomicStep::size).sum(),
-            Request::Procedure(procedure) => procedure.size(),
-            Request::Broadcast(notices) => notices.iter().map(crate::model::notice::Notice::size).sum(),
-            Request::Import { entries } => entries.iter().map(|entry| entry.version.value.len()).sum(),
-            _ => 0,
-        }
+        request.size()
     }
 
     fn receive(&mut self, from: NodeId, frame: Bytes) -> Option<Input> {

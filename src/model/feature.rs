@@ -13,15 +13,19 @@ pub(crate) enum Feature {
     CheckedSectors,
     /// Messages have fields for the level, the state of a replica and a damaged row.
     MessageFields,
+    /// Writes that depend on a read run at a keeper.
+    KeptConditions,
 }
 
 impl Feature {
     /// The lowest level with this feature.
     pub(crate) const fn level(self) -> ClusterLevel {
         match self {
-            Feature::Successions | Feature::ValueVotes | Feature::CheckedSectors | Feature::MessageFields => {
-                ClusterLevel::ELEVENTH
-            }
+            Feature::Successions
+            | Feature::ValueVotes
+            | Feature::CheckedSectors
+            | Feature::MessageFields
+            | Feature::KeptConditions => ClusterLevel::ELEVENTH,
         }
     }
 }

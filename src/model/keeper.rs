@@ -1,4 +1,4 @@
-//! Calls between nodes, and the claims by which one replica becomes the *keeper* of queues.
+//! Calls between nodes, and the claims by which one replica becomes the *keeper* of queues and conditions.
 
 use std::time::Duration;
 
@@ -20,15 +20,24 @@ pub(crate) const CALL_BYTES_MAX: usize = 128 << 20;
 /// The calling node, and its number for the call.
 pub type CallId = (NodeId, u64);
 
+/// The work for which a node is the keeper. It decides which holders take part.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub enum KeeperRole {
+    /// All reachable holders, because two keepers would hand out one item twice.
+    Queues,
+    /// Only near holders. Otherwise each silent site would stop the conditions of its hub, and each of its own would wait for its line.
+    Conditions,
+}
+
 /// A request of a store to its own node.
 #[derive(Clone, PartialEq, Eq, Debug)]
 #[non_exhaustive]
 pub enum KeeperRequest {
     /// Lists the reachable nodes that hold all of these keys. With `true`, for a write, which a read-only node refuses.
     /// The list is empty while bulk data lies between a holder and its keeper.
-    Holders(Vec<Key>, bool),
+    Holders(Vec<Key>, bool, KeeperRole),
     /// Takes the next step to make this node the keeper of these keys.
-    Claim(Vec<Key>),
+    Claim(Vec<Key>, KeeperRole),
     /// Sends a call to a node, and waits for the answer.
     Call(NodeId, Bytes),
     /// Waits for the next calls of other nodes.

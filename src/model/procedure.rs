@@ -57,6 +57,12 @@ pub(crate) trait TurnReader {
     /// Whether this node is the keeper of a key. For the row of an element: whether the writes before it have arrived.
     fn keeps(&self, key: &Key) -> bool;
 
+    /// One of these keys for which another node has to decide a condition on all of them. `None` if this node may.
+    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key>;
+
+    /// Whether no other node can give out numbers from this key meanwhile, not even one that is down or cut off.
+    fn numbers_alone(&self, key: &Key) -> bool;
+
     /// Whether this node holds a key but is not its keeper, and a command for the keeper would have to wait for a far line.
     fn is_far_from_keeper(&self, key: &Key) -> bool;
 

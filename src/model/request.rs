@@ -600,9 +600,9 @@ pub enum Refusal {
     #[error("the disk is full: this node takes no writes until there is room")]
     DiskFull,
     /// The condition of the write did not hold. Nothing was stored.
-    #[error("the condition does not hold on this node")]
+    #[error("the condition does not hold")]
     Condition {
-        /// The live version on this node, if there is one.
+        /// The live version, if there is one.
         found: Option<VersionId>,
     },
     /// The request asks for more nodes than there are members. Nothing was stored.

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::key::Key;
 use super::request::{Ack, Condition, Request};
-use super::steps::AtomicStep;
+use super::steps::{AtomicStep, StepAction, StepCondition};
 use super::version::Entry;
 
 /// The properties of a request that decide where and when it runs.
@@ -139,6 +139,34 @@ impl Request {
             RequestTarget::Steps(steps) => steps.iter().any(AtomicStep::is_write),
             RequestTarget::Entries(_) => true,
             RequestTarget::Partitions | RequestTarget::Cursor | RequestTarget::Node => false,
+        }
+    }
+
+    /// Whether it writes only if its keys are in a certain state, or returns the state that it changes.
+    pub(crate) fn is_conditional(&self) -> bool {
+        match self {
+            Request::Put { condition, .. }
+            | Request::Patch { condition, .. }
+            | Request::Delete { condition, .. } => !matches!(condition, Condition::None | Condition::Saw(_)),
+            Request::Atomic { steps } => {
+                let reads = |step: &AtomicStep| {
+                    step.condition != StepCondition::None || step.action == StepAction::Read
+                };
+                self.is_write() && steps.iter().any(reads)
+            }
+            _ => false,
+        }
+    }
+
+    /// The bytes of its values and arguments.
+    pub(crate) fn size(&self) -> usize {
+        match self {
+            Request::Put { value, .. } | Request::Patch { value, .. } => value.len(),
+            Request::Atomic { steps } => steps.iter().map(AtomicStep::size).sum(),
+            Request::Procedure(procedure) => procedure.size(),
+            Request::Broadcast(notices) => notices.iter().map(super::notice::Notice::size).sum(),
+            Request::Import { entries } => entries.iter().map(|entry| entry.version.value.len()).sum(),
+            _ => 0,
         }
     }
 

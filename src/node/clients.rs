@@ -126,7 +126,7 @@ impl<S: Storage> Node<S> {
             }
             Request::AwaitLastWrite { wanted, patience } => self.await_copies(id, None, wanted, patience),
             Request::Offer(own) => self.on_offer(id, own.map(|own| *own)),
-            Request::Keeper(request) => self.on_keeper_request(id, request),
+            Request::Keeper(request) => self.on_keeper_request(id, request)?,
             Request::RecentWrites { since } => self.on_recent_writes(id, since),
             Request::CountCopies { writes } => {
                 let copies = self.count_copies(writes.iter().map(|(_, write)| *write));

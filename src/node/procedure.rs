@@ -52,6 +52,12 @@ pub(crate) trait ProcedureRows {
     /// See [`TurnReader::keeps`]. Adds the writes to other partitions that an item needs.
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
 
+    /// See [`TurnReader::undecided`].
+    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key>;
+
+    /// See [`TurnReader::numbers_alone`].
+    fn numbers_alone(&self, key: &Key) -> bool;
+
     /// See [`TurnReader::is_far_from_keeper`].
     fn has_far_keeper(&self, key: &Key) -> bool;
 
@@ -110,6 +116,14 @@ impl<S: Storage> ProcedureRows for Node<S> {
 
     fn keeps(&self, _millis: u64, key: &Key, _needs: &mut NeededWrites) -> Result<bool, StorageError> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
+    }
+
+    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
+        keys.first().filter(|_| self.has_kept_conditions() && !self.may_decide(self))
+    }
+
+    fn numbers_alone(&self, _key: &Key) -> bool {
+        self.has_all_grants()
     }
 
     fn has_far_keeper(&self, _key: &Key) -> bool {
@@ -224,6 +238,15 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             .keeps(self.clock.own, key, &mut self.needs.borrow_mut())
             .map_err(|error| self.failure.set(Some(error)))
             .unwrap_or(false)
+    }
+
+    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
+        // A node that takes no writes wins nothing, and tells its client the reason.
+        self.rows.undecided(keys).filter(|key| !self.rows.refuses_writes(key))
+    }
+
+    fn numbers_alone(&self, key: &Key) -> bool {
+        self.rows.numbers_alone(key)
     }
 
     fn is_far_from_keeper(&self, key: &Key) -> bool {

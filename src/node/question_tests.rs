@@ -80,8 +80,10 @@ const KINDS: &[Kind] = &[
         prepare: |_| {},
         ask: |_| {},
         is_done: |it| {
-            it.ask('b', Request::Keeper(KeeperRequest::Claim(Vec::new())))
-                == Reply::Keeper(KeeperReply::Claim(ClaimState::Held))
+            it.ask(
+                'b',
+                Request::Keeper(KeeperRequest::Claim(Vec::new(), crate::model::keeper::KeeperRole::Queues)),
+            ) == Reply::Keeper(KeeperReply::Claim(ClaimState::Held))
         },
     },
     Kind {

@@ -168,7 +168,7 @@ fn a_delete_replaces_all_siblings_on_its_node() {
             get s/k
               reply #3: absent, knowing a1..3
             put s/k green if=exists
-              reply #4: refused: the condition does not hold on this node
+              reply #4: refused: the condition does not hold
             put s/k green if=absent
               reply #5: ok @1000.4.a4 on 1
             get s/k

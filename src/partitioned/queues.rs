@@ -25,20 +25,28 @@ impl<S: Storage> PartitionedNode<S> {
         recipient: Recipient,
         request: KeeperRequest,
     ) -> Result<(), StorageError> {
-        if let KeeperRequest::Holders(keys, _) = &request {
-            keys.iter().try_for_each(|key| self.name_own_value(now, key))?;
+        match &request {
+            KeeperRequest::Holders(keys, ..) => {
+                keys.iter().try_for_each(|key| self.name_own_value(now, key))?
+            }
+            KeeperRequest::AfterRemovals(scope, ..) => {
+                scope.keys.iter().try_for_each(|key| self.name_own_value(now, key))?
+            }
+            _ => {}
         }
         let of = |key: &Key| self.own.placement.partition_of(key.as_bytes());
         let has_left_out = || self.main.has_left_out() || self.held.values().any(|it| it.node.has_left_out());
         let reply = match &request {
-            KeeperRequest::Holders(_, true) if self.store().room() == DiskRoom::Scarce && has_left_out() => {
+            KeeperRequest::Holders(_, true, _)
+                if self.store().room() == DiskRoom::Scarce && has_left_out() =>
+            {
                 Reply::Refused(Refusal::DiskFull)
             }
-            KeeperRequest::Holders(keys, writes) if !(*writes && self.main.is_read_only()) => {
+            KeeperRequest::Holders(keys, writes, role) if !(*writes && self.main.is_read_only()) => {
                 self.main.refresh_offers(now);
                 let partitions: BTreeSet<_> = keys.iter().map(of).collect();
                 let replicas = Vec::from_iter(partitions.iter().filter_map(|id| self.replica_serving(*id)));
-                let offer = |holders| self.main.offer_holders(holders, &replicas);
+                let offer = |holders| self.main.offer_holders(holders, &replicas, *role);
                 self.common_holders(&partitions).map_or_else(Reply::Refused, offer)
             }
             KeeperRequest::Servers(scope) => Reply::Keeper(self.servers_of(scope)),
@@ -55,12 +63,14 @@ impl<S: Storage> PartitionedNode<S> {
             {
                 Reply::Keeper(KeeperReply::Removing)
             }
-            KeeperRequest::Claim(keys) => {
+            KeeperRequest::Claim(keys, role) => {
                 let mut worst = ClaimState::Held;
                 for partition in keys.iter().map(of).collect::<BTreeSet<_>>() {
                     let state = match partition {
-                        PartitionId::UNPLACED => Some(self.main.claim(now)),
-                        _ if self.serves(partition) => self.run(partition, |node| Ok(node.claim(now)))?,
+                        PartitionId::UNPLACED => Some(self.main.claim(now, *role)),
+                        _ if self.serves(partition) => {
+                            self.run(partition, |node| Ok(node.claim(now, *role)))?
+                        }
                         _ => None,
                     };
                     worst = worst.max(state.unwrap_or(ClaimState::Unfit));
@@ -75,16 +85,12 @@ impl<S: Storage> PartitionedNode<S> {
         self.answer(now, recipient, reply)
     }
 
-    /// Lets the next call name the value that this node has for one of its keys. Its clients may have read that value, so the
-    /// node that runs the call must not take the key for absent.
+    /// Lets the next call or answer name the value that this node has for a placed key.
     fn name_own_value(&mut self, now: Now, key: &Key) -> Result<(), StorageError> {
         let partition = self.own.placement.partition_of(key.as_bytes());
         let replica = self.replica_serving(partition).filter(|_| partition != PartitionId::UNPLACED);
         let Some(replica) = replica else { return Ok(()) };
-        let Some(record) = self.record(key, RecordPart::Head)? else { return Ok(()) };
-        // The receiver also waits for all earlier writes of that origin, so this node must be able to send them.
-        let dots = record.versions().iter().map(|version| version.dot).filter(|dot| replica.has_up_to(*dot));
-        for dot in Vec::from_iter(dots) {
+        for dot in replica.writes_in(self.record(key, RecordPart::Head)?.as_ref()) {
             self.main.queues.note_needed(now.mono, partition, dot);
         }
         Ok(())

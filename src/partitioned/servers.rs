@@ -140,6 +140,19 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             && replica.may_take(&self.main, key, || Ok(record))?)
     }
 
+    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
+        let partition_of = |key: &Key| self.place_of(key).1;
+        let decides =
+            |key: &&Key| self.replica_serving(partition_of(key)).is_some_and(|it| it.may_decide(&self.main));
+        let foreign = keys.iter().find(|key| !decides(key)).filter(|_| self.main.has_kept_conditions())?;
+        // Keys without a common holder have no keeper. They can be read together, and a write of them gets its own error.
+        self.common_holders(&keys.iter().map(partition_of).collect()).is_ok().then_some(foreign)
+    }
+
+    fn numbers_alone(&self, key: &Key) -> bool {
+        self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.has_all_grants())
+    }
+
     fn has_far_keeper(&self, key: &Key) -> bool {
         let partition = self.place_of(key).1;
         let holders = || self.common_holders(&[partition].into()).unwrap_or_default();

@@ -1,4 +1,4 @@
-//! Runs the jobs that a node cannot run at once: at the keeper of their queues, or at a node that holds their collections.
+//! Runs the jobs that a node cannot run at once: at the keeper of their queues or conditions, or at a node that holds their collections.
 //!
 //! A client has one call on its way at a time, which keeps its order. That call carries as much of its pipeline as it can.
 
@@ -13,6 +13,7 @@ use super::sent_job::{SentJob, known_script};
 use super::serve_jobs;
 use super::shared::RedisShared;
 use crate::model::Key;
+use crate::model::keeper::KeeperRole;
 use crate::model::key_scope::KeyScope;
 use crate::store::{Detour, Holder, HolderSearch, RemoteError, StoreError, StoreErrorKind};
 
@@ -36,9 +37,9 @@ pub(super) async fn run_all(
             Some(Detour::Room(size)) => {
                 Vec::from_iter(rest[0].room.reserve(&shared.store, size).await.err().map(Err))
             }
-            Some(Detour::Keeper(key, used)) => {
+            Some(Detour::Keeper(key, used, role)) => {
                 let batch = &rest[..batch_length(shared, rest)];
-                forward(shared, batch, key, &used).await.unwrap_or_else(|error| {
+                forward(shared, batch, key, &used, role).await.unwrap_or_else(|error| {
                     let count = match error.kind() {
                         StoreErrorKind::Invalid => 1,
                         // The connection ends, so nobody would get the reply to a later pop.
@@ -101,11 +102,17 @@ async fn forward(
     jobs: &[Arc<ClientJob>],
     needed: Key,
     used: &KeyScope,
+    role: KeeperRole,
 ) -> Result<Vec<JobResult>, StoreError> {
-    let (first, mut batch, mut keys) = (&jobs[0], jobs.to_vec(), jobs[0].keys(shared));
+    let (first, mut batch) = (&jobs[0], jobs.to_vec());
+    let mut keys = match role {
+        KeeperRole::Queues => first.keys(shared),
+        // A script may declare keys of other nodes, as long as it leaves them alone.
+        KeeperRole::Conditions => used.keys.iter().cloned().collect(),
+    };
     keys.push(needed);
     let mut scope = scope_of(shared, jobs, used);
-    let mut search = HolderSearch::new(&shared.store, keys, first.job.may_write());
+    let mut search = HolderSearch::new(&shared.store, keys, first.job.may_write(), role);
     loop {
         let holder = search.next().await?;
         match shared.store.move_marks(first.job.watched().unwrap_or(&BTreeMap::new()), &holder).await {

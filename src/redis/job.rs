@@ -13,7 +13,7 @@ use super::reply::{Protocol, REPLY_BYTES_MAX, RedisReply};
 use super::rights::{ClientRights, NeededRight};
 use super::shared::RedisShared;
 use super::slow_log::SlowCommand;
-use super::{needs, queues};
+use super::{conditions, needs, queues};
 use crate::model::Key;
 use crate::store::{Cause, HeldMark, KeyTransaction, RemoteCaller, ReplyRoom, StoreError};
 
@@ -112,6 +112,9 @@ impl RedisCommand {
     }
 
     fn run(&self, call: &mut CommandCall<'_, '_>) -> RedisReply {
+        if self.spec.writes() && conditions::is_conditional(self.spec, &self.words) {
+            call.transaction.make_conditional();
+        }
         call.transaction.begin_command(self.spec.writes(), needs::of(self.spec, &self.words));
         self.spec.function().map_or(RedisReply::Null, |function| function(call, &mut self.arguments()).into())
     }
@@ -248,6 +251,10 @@ fn exec(
     commands: &[RedisCommand],
     watched: &BTreeMap<Key, HeldMark>,
 ) -> Result<RedisReply, StoreError> {
+    if !watched.is_empty() || conditions::reads_and_writes(commands.iter().map(|it| (it.spec, &it.words[..])))
+    {
+        call.transaction.make_conditional();
+    }
     for (key, (maker, mark)) in watched {
         if maker.is_some() {
             return Err(StoreError::lacking(key));

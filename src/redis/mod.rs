@@ -24,6 +24,7 @@ mod catalogue;
 mod channels;
 mod clients;
 mod collection_events;
+mod conditions;
 #[cfg(feature = "server")]
 mod connection;
 mod describe;

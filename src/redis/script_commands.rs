@@ -6,8 +6,11 @@ use super::arguments::{CommandArguments, number};
 use super::call::{CommandCall, ScriptCommands};
 use super::catalogue::{CommandKind, admit, find};
 use super::listing::DatabaseListing;
-use super::reply::{ReplyError, ReplyResult, count};
+use super::reply::{RedisReply, ReplyError, ReplyResult, count};
 use super::rights::NeededRight::Script;
+
+/// Bull, BullMQ and Bee-Queue number their jobs by an increment of a key with this end.
+const ID_SUFFIX: &[u8] = b":id";
 
 pub(super) const SCRIPT_COMMANDS: ScriptCommands = ScriptCommands { run, is_allowed };
 
@@ -38,7 +41,21 @@ fn run(call: &mut CommandCall<'_, '_>, request: &[Bytes], is_read_only: bool) ->
     }
     call.transaction.begin_command(spec.writes(), super::needs::of(spec, request));
     super::queues::note(call, spec, request);
-    function(call, &mut CommandArguments::new(spec.name, request))
+    let reply = function(call, &mut CommandArguments::new(spec.name, request))?;
+    match (reply, request) {
+        (RedisReply::Integer(sum), [_, name]) if spec.name == "incr" && name.ends_with(ID_SUFFIX) => {
+            let process = call.transaction.shared_numbering(&call.key(name)?);
+            Ok(RedisReply::Integer(sum.saturating_add(process.map_or(0, id_offset))))
+        }
+        (reply, _) => Ok(reply),
+    }
+}
+
+/// Keeps the ids of a process apart from those of all others. The counter itself must not leap: the leap would reach a node that
+/// numbers, too. Lua prints 14 digits, so the sum stays below 10¹⁴.
+fn id_offset(process: u64) -> i64 {
+    const LEAST: u64 = 10_000_000_000_000;
+    (LEAST + process % (8 * LEAST)).cast_signed()
 }
 
 /// `redis.acl_check_cmd`: 1 if the client's token allows a command with its keys, otherwise 0.

@@ -29,6 +29,9 @@ pub(super) fn eval(call: &mut CommandCall<'_, '_>, arguments: &mut CommandArgume
         values,
         is_read_only: has_no_writes || arguments.command.ends_with("_ro"),
     };
+    if !script.is_read_only {
+        call.transaction.make_conditional();
+    }
     // A `SELECT` holds until the end of its script.
     let database = call.database;
     let reply = lua::run(call, &script);

@@ -1,21 +1,16 @@
-//! The side of the keeper: runs forwarded jobs, and claims their queues for this node.
+//! The side of the keeper: runs forwarded jobs, and claims their keys for this node.
 
 use std::sync::Arc;
-use std::time::Duration;
 
 use super::job::{ClientJob, JobOutcome, JobResult};
 use super::job_order::JobOrder;
 use super::sent_job::SentJob;
 use super::shared::RedisShared;
-use crate::model::Key;
-use crate::model::keeper::ClaimState;
 use crate::model::key_scope::KeyScope;
 use crate::store::{HoldWait, RemoteCaller, RemoteError, StoreError};
 
 /// Once the replies of a call have this size, its further jobs fail.
 const ANSWER_BYTES_MAX: usize = 48 << 20;
-/// The pauses between the looks at a claim, in milliseconds. The caller then asks again, unless its client has gone.
-const CLAIM_PAUSES: [u64; 8] = [0, 1, 2, 4, 8, 16, 32, 64];
 
 /// Answers the call of another node.
 pub(super) async fn serve(
@@ -35,42 +30,15 @@ pub(super) async fn run_as_keeper(
     shared: &Arc<RedisShared>,
     jobs: &[Arc<ClientJob>],
 ) -> Result<Vec<JobResult>, StoreError> {
-    let (mut keys, mut state, mut declined) = (Vec::new(), ClaimState::Held, None);
-    for pause in CLAIM_PAUSES {
-        if state == ClaimState::Held {
-            let mut results = run_here(shared, jobs, None).await;
-            while let Some(last) = results.pop_if(|last| last.as_ref().is_err_and(StoreError::is_declined)) {
-                declined = last.err();
-            }
-            if !results.is_empty() {
-                return Ok(results);
-            }
-            let Some(key) = declined.as_ref().and_then(StoreError::needs_keeper) else {
-                return declined.map_or(Ok(results), Err);
-            };
-            keys.push(key.clone());
+    let attempt = || async {
+        let mut results = run_here(shared, jobs, None).await;
+        let mut declined = None;
+        while let Some(last) = results.pop_if(|last| last.as_ref().is_err_and(StoreError::is_declined)) {
+            declined = last.err();
         }
-        shared.store.sleep(Duration::from_millis(pause)).await;
-        state = shared.store.claim(keys.clone()).await?;
-        if state == ClaimState::Unfit {
-            break;
-        }
-    }
-    match declined {
-        Some(error) if gives_up(state, &keys) => Err(error),
-        _ => Ok(Vec::new()),
-    }
-}
-
-/// Whether a keeper that has run no job sends its caller to another holder. Otherwise the caller asks it again.
-///
-/// A claim is unfit if the replica takes no writes, may lack keys, or is still catching up with a rival keeper. `needed` has the key
-/// at which each try failed, in order.
-pub(super) fn gives_up(claim: ClaimState, needed: &[Key]) -> bool {
-    // A keeper that holds its claim, and fails last at the key where it failed first, lacks rows that another holder may have.
-    let has_failed_each_time = needed.len() == CLAIM_PAUSES.len();
-    let is_stuck = has_failed_each_time && needed.first() == needed.last();
-    claim == ClaimState::Unfit || is_stuck
+        declined.filter(|_| results.is_empty()).map_or(Ok(results), Err)
+    };
+    Ok(shared.store.as_keeper(attempt).await?.unwrap_or_default())
 }
 
 /// Runs jobs on this node, up to the first one that needs another node. With `held`, they wait together

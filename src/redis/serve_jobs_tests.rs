@@ -46,19 +46,3 @@ async fn a_keeper_asks_once_for_a_script_and_declines_keys_that_are_not_held() {
     assert!(run("eval", source.as_bytes(), KeyScope::default()).await.starts_with("Unheld"));
     assert_eq!(run("+eval", &id, KeyScope::all()).await, "1");
 }
-
-#[test]
-fn a_keeper_gives_up_if_it_is_unfit_or_fails_at_one_key_first_and_last() {
-    use crate::model::keeper::ClaimState::{Held, Pending, Unfit};
-    for (claim, needed, expected) in [
-        (Unfit, "a", true),
-        (Pending, "a", false),
-        (Held, "aaaaaaa", false),
-        (Held, "aaaaaaaa", true),
-        (Held, "abbbbbba", true),
-        (Held, "abcdefgh", false),
-    ] {
-        let keys = Vec::from_iter(needed.bytes().map(|name| crate::model::Key::new(vec![name]).unwrap()));
-        assert_eq!(super::serve_jobs::gives_up(claim, &keys), expected, "{claim:?} after {needed}");
-    }
-}

@@ -99,8 +99,8 @@ impl Store {
 
     /// Carries out all mutations or none, on one node that holds all their keys. Returns the new tag of each put.
     ///
-    /// Conditions apply to that node's state before the first write. Other nodes receive the writes one by one, and can
-    /// write the same keys at the same time: this is no lock.
+    /// Conditions apply to that node's state before the first write. It is the same node for all near nodes that are connected, so
+    /// a condition has one winner among them. Other nodes receive the writes one by one.
     ///
     /// # Errors
     /// `ConditionFailed` if a condition is false. `Invalid` for more than 1000 mutations or about 1 MiB, for two writes of
@@ -145,7 +145,7 @@ impl Store {
             }
             _ => Request::Delete { key, condition, ack, timeout },
         };
-        Ok(Tag(written(self.replace(request, timeout).await?)?.0.uuid))
+        Ok(Tag(written(self.write_for_client(request, timeout).await?)?.0.uuid))
     }
 
     /// One page of keys and values, with at most about 4 MiB.

@@ -4,6 +4,7 @@ use std::fmt;
 
 use super::holds::HoldWait;
 use crate::driver::{MAILBOX_MAX, NoAnswer};
+use crate::model::keeper::KeeperRole;
 use crate::model::key_scope::KeyScope;
 use crate::model::{Key, KeyError, Mode, NamedRefusal, Refusal, Reply};
 use crate::storage::StorageError;
@@ -23,7 +24,7 @@ struct ErrorDetails {
 #[derive(Clone, Debug)]
 pub(crate) enum Detour {
     /// At the keeper of this key, or at a node that holds it. The run has used these keys.
-    Keeper(Key, KeyScope),
+    Keeper(Key, KeyScope, KeeperRole),
     /// Here, after the transactions with these keys that are away.
     Held(KeyScope, HoldWait),
     /// At the same node, once the caller holds these keys back, too.
@@ -45,7 +46,7 @@ pub enum StoreErrorKind {
     /// An argument is invalid or exceeds a limit, or the key's conflict policy does not allow the call. Nothing was
     /// changed.
     Invalid,
-    /// A condition is false on this node. Nothing was changed.
+    /// A condition is false. Nothing was changed.
     ConditionFailed,
     /// The key has concurrent values, and a write has to replace them first. Nothing was changed.
     Conflict,
@@ -129,7 +130,12 @@ impl StoreError {
     }
 
     pub(crate) fn lacking(key: &Key) -> StoreError {
-        Detour::Keeper(key.clone(), KeyScope::default()).into()
+        Detour::Keeper(key.clone(), KeyScope::default(), KeeperRole::Queues).into()
+    }
+
+    /// The error of a condition that another node has to decide.
+    pub(super) fn undecided(key: &Key) -> StoreError {
+        Detour::Keeper(key.clone(), KeyScope::default(), KeeperRole::Conditions).into()
     }
 
     pub(crate) fn detour(&self) -> Option<&Detour> {
@@ -138,7 +144,7 @@ impl StoreError {
 
     /// A transaction with a collection has changed nothing, because it must run at a node that holds this key.
     pub(crate) fn needs_keeper(&self) -> Option<&Key> {
-        if let Detour::Keeper(key, _) = self.detour()? { Some(key) } else { None }
+        if let Detour::Keeper(key, ..) = self.detour()? { Some(key) } else { None }
     }
 
     pub(crate) fn is_long_read(&self) -> bool {
@@ -209,7 +215,7 @@ impl std::error::Error for StoreError {}
 impl From<Detour> for StoreError {
     fn from(detour: Detour) -> StoreError {
         let text = match &detour {
-            Detour::Keeper(key, _) => {
+            Detour::Keeper(key, ..) => {
                 format!("this node does not have all of {key} now; retry soon or use another node")
             }
             _ => "the node that holds these keys is busy; nothing was changed".to_owned(),
@@ -233,11 +239,9 @@ impl From<Refusal> for StoreError {
             Refusal::Mode(Mode::Syncing) => {
                 "this node is still doing its initial sync; retry soon or use another node".into()
             }
-            Refusal::Condition { found: None } => {
-                "the key has no value on this node, or has a collection".into()
-            }
+            Refusal::Condition { found: None } => "the key has no value, or has a collection".into(),
             Refusal::Condition { found: Some(id) } => {
-                format!("the key has version \"{}\" on this node", id.uuid)
+                format!("the key has version \"{}\"", id.uuid)
             }
             Refusal::AckTimeout { acked, asked, .. } => {
                 format!("stored on this node; {acked} of {asked} nodes confirmed the write in time")

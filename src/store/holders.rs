@@ -11,7 +11,7 @@ use super::error::{Cause, Detour, StoreError, StoreErrorKind};
 use super::holds::HoldWait;
 use super::remote_call::{Holder, RemoteCall};
 use super::state::Store;
-use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest};
+use crate::model::keeper::{KeeperReply, KeeperRequest, KeeperRole};
 use crate::model::key_scope::KeyScope;
 use crate::model::{Instant, Key, Mode, NodeId, Refusal, Reply, Request};
 
@@ -29,14 +29,15 @@ pub(crate) struct HolderSearch<'a> {
     store: &'a Store,
     keys: Vec<Key>,
     writes: bool,
+    role: KeeperRole,
     began: Option<Instant>,
     left: VecDeque<Holder>,
     is_alone: bool,
 }
 
 impl<'a> HolderSearch<'a> {
-    pub fn new(store: &'a Store, keys: Vec<Key>, writes: bool) -> HolderSearch<'a> {
-        HolderSearch { store, keys, writes, began: None, left: VecDeque::new(), is_alone: false }
+    pub fn new(store: &'a Store, keys: Vec<Key>, writes: bool, role: KeeperRole) -> HolderSearch<'a> {
+        HolderSearch { store, keys, writes, role, began: None, left: VecDeque::new(), is_alone: false }
     }
 
     pub async fn next(&mut self) -> Result<Holder, StoreError> {
@@ -53,7 +54,11 @@ impl<'a> HolderSearch<'a> {
                 let text = "no node that holds these keys was ready within 30 s; nothing was changed";
                 return Err(StoreError::new(Cause::Refused(Refusal::Mode(Mode::Syncing)), text));
             }
-            match self.store.ask_keeper(KeeperRequest::Holders(self.keys.clone(), self.writes)).await {
+            match self
+                .store
+                .ask_keeper(KeeperRequest::Holders(self.keys.clone(), self.writes, self.role))
+                .await
+            {
                 Ok(Reply::Keeper(KeeperReply::Holders(all))) => {
                     (self.is_alone, self.left) = (all == [None], all.into())
                 }
@@ -122,7 +127,7 @@ impl Store {
         writes: bool,
         call: impl Fn(&Holder) -> RemoteCall,
     ) -> Result<(Holder, T), StoreError> {
-        let mut search = HolderSearch::new(self, vec![key.clone()], writes);
+        let mut search = HolderSearch::new(self, vec![key.clone()], writes, KeeperRole::Queues);
         loop {
             let holder = search.next().await?;
             let answer = self.call_at(&holder, call(&holder));
@@ -137,14 +142,6 @@ impl Store {
                 Ok(answer) => return Ok((holder, answer)),
                 Err(error) => search.go_on(error)?,
             }
-        }
-    }
-
-    /// Takes the next step to make this node the keeper of some keys.
-    pub(crate) async fn claim(&self, keys: Vec<Key>) -> Result<ClaimState, StoreError> {
-        match self.ask_keeper(KeeperRequest::Claim(keys)).await? {
-            Reply::Keeper(KeeperReply::Claim(state)) => Ok(state),
-            other => Err(StoreError::unexpected(&other)),
         }
     }
 

@@ -5,6 +5,7 @@
 //! tasks and threads come from the driver, so a simulated cluster runs this code, too.
 
 mod agreement;
+mod as_keeper;
 mod byte_budget;
 mod calls;
 mod cache_sizes;
@@ -17,6 +18,7 @@ mod collection_change;
 mod collection_element;
 mod collection_methods;
 mod collection_rows;
+mod conditions;
 mod copies;
 mod count;
 mod cursor;
@@ -84,6 +86,8 @@ pub(crate) use collection_change::{ChangeOutcome, CollectionChange, ExistingKey}
 pub use collection_element::{CollectionElement, ElementPage, KeyDescription};
 pub(crate) use collection_element::{pack_words, unpack_words};
 pub(crate) use collection_rows::CollectionRows;
+#[cfg(feature = "server")]
+pub(crate) use conditions::PendingWrite;
 pub(crate) use copies::AwaitedWrites;
 pub(crate) use cursor::invalid as invalid_cursor;
 pub(crate) use dead_sums::DeadVersions;

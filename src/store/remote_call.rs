@@ -17,7 +17,7 @@ use super::transaction::{KeyMark, RemoteCaller};
 use crate::driver::NoAnswer;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
 use crate::model::key_scope::KeyScope;
-use crate::model::{Key, NodeId, Refusal, Reply, Vacant};
+use crate::model::{Key, NodeId, Refusal, Reply, Request, Vacant};
 use crate::protocol::wire::codec;
 
 /// Pause after the node could not be asked for calls.
@@ -42,6 +42,8 @@ pub(super) enum RemoteCall<J = ()> {
     Jobs(Vacant),
     /// The commands of a protocol, with the only keys that they may use.
     HeldJobs(J, KeyScope),
+    /// A write with a condition. Its answer has no reply while the keeper waits for its claim.
+    Write(Request),
 }
 
 impl<J> RemoteCall<J> {
@@ -49,7 +51,9 @@ impl<J> RemoteCall<J> {
     fn scope(&self) -> KeyScope {
         match self {
             RemoteCall::Collection(key, _) => KeyScope::of([key.clone()]),
-            RemoteCall::Mark(_) | RemoteCall::Check(_) | RemoteCall::Look(..) => KeyScope::default(),
+            RemoteCall::Mark(keys) => KeyScope::of(keys.iter().cloned()),
+            RemoteCall::Write(request) => KeyScope::of(request.keys().cloned()),
+            RemoteCall::Check(_) | RemoteCall::Look(..) => KeyScope::default(),
             RemoteCall::Jobs(vacant) => match *vacant {},
             RemoteCall::HeldJobs(_, scope) => scope.clone(),
         }
@@ -88,7 +92,7 @@ const PLAIN_CAUSES: [Cause; 9] = [
 impl RemoteError {
     pub fn of(error: StoreError) -> RemoteError {
         let cause = match (error.detour(), error.cause()) {
-            (Some(Detour::Keeper(key, _)), _) => RemoteCause::NeedsKeeper(key.clone()),
+            (Some(Detour::Keeper(key, ..)), _) => RemoteCause::NeedsKeeper(key.clone()),
             (Some(Detour::Unheld(keys)), _) => RemoteCause::Unheld(keys.clone()),
             (Some(Detour::UnknownScript), _) => RemoteCause::UnknownScript,
             (_, Cause::Refused(refusal)) => RemoteCause::Refused(refusal.clone()),
@@ -125,7 +129,18 @@ impl Store {
         scope: &KeyScope,
         uses_strings: bool,
     ) -> Result<T, StoreError> {
-        let call = codec::encode_call(&RemoteCall::HeldJobs(jobs, scope.clone()));
+        self.call_holding(to, RemoteCall::HeldJobs(jobs, scope.clone()), scope, uses_strings).await
+    }
+
+    /// Like [`Store::call_jobs`], for any call that writes.
+    pub(super) async fn call_holding<T: DeserializeOwned>(
+        &self,
+        to: &NodeId,
+        call: RemoteCall<impl Serialize>,
+        scope: &KeyScope,
+        uses_strings: bool,
+    ) -> Result<T, StoreError> {
+        let call = codec::encode_call(&call);
         let hold = self.0.holds.hold(scope.clone(), Some(to.clone()), HoldWait::UntilAnswer).await;
         let mut servers = BTreeSet::new();
         if uses_strings
@@ -227,6 +242,7 @@ impl Store {
             RemoteCall::Mark(keys) => encode_answer(self.marks_here(keys).await),
             RemoteCall::Check(marks) => encode_answer(self.are_unchanged(marks).await),
             RemoteCall::Look(key, known) => encode_answer(self.look_here(&key, known).await),
+            RemoteCall::Write(request) => encode_answer(self.write_for_peer(&request).await),
             RemoteCall::HeldJobs(jobs, held) => encode_answer(run_jobs(jobs, held).await),
         }
     }

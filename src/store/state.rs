@@ -209,10 +209,18 @@ impl Store {
 
     /// Like [`Store::send`], once no transaction with one of its keys is away.
     pub(super) async fn send_write(&self, request: Request) -> Result<PendingReply, StoreError> {
+        self.send_past_holds(|request| KeyScope::of(request.keys().cloned()), request).await
+    }
+
+    /// Like [`Store::send_write`], for a request that uses these keys.
+    pub(super) async fn send_past_holds(
+        &self,
+        keys: impl FnOnce(&Request) -> KeyScope,
+        request: Request,
+    ) -> Result<PendingReply, StoreError> {
         let scope = {
             let (_frozen, away) = (self.0.holds.freeze(), self.0.holds.away());
-            let scope =
-                if away.is_empty() { KeyScope::default() } else { KeyScope::of(request.keys().cloned()) };
+            let scope = if away.is_empty() { KeyScope::default() } else { keys(&request) };
             if !away.iter().any(|held| held.scope.overlaps(&scope)) {
                 return self.send(request);
             }

@@ -19,7 +19,7 @@ impl Store {
         self.check_steps(&steps)?;
         self.confirm_absences(&steps).await?;
         let keys: Vec<_> = steps.iter().map(|step| step.key.clone()).collect();
-        match self.write(Request::Atomic { steps }, Duration::ZERO).await? {
+        match self.write_for_client(Request::Atomic { steps }, Duration::ZERO).await? {
             Reply::Applied(outcomes) if outcomes.len() == keys.len() => Ok(outcomes),
             Reply::StepRefused { index, refusal } if (index as usize) < keys.len() => {
                 let error = StoreError::from(refusal);

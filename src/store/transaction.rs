@@ -132,6 +132,8 @@ pub(crate) struct KeyTransaction<'a> {
     collections: BTreeMap<Key, OpenCollection>,
     /// See [`KeyTransaction::require_keeper`].
     queues: BTreeSet<Key>,
+    /// See [`KeyTransaction::make_conditional`].
+    is_conditional: bool,
     /// The keys that it has read or written, and those of this node's transactions that run elsewhere.
     used: Vec<Key>,
     away: &'a [AwayKeys],
@@ -171,6 +173,7 @@ impl<'a> KeyTransaction<'a> {
             edits: BTreeMap::new(),
             collections: BTreeMap::new(),
             queues: BTreeSet::new(),
+            is_conditional: false,
             used: Vec::new(),
             away,
             caller: None,
@@ -693,6 +696,13 @@ impl<'a> KeyTransaction<'a> {
         let wait = self.hold_wait();
         let end = match (self.missing.take(), self.failure.take()) {
             (_, Some(error)) if error.needs_keeper().is_some() => TransactionEnd::Failed(error),
+            // The keeper has the keys, so they need not be fetched.
+            (Some(_), _)
+                if self.queues.is_empty()
+                    && let Err(error) = self.check_conditions() =>
+            {
+                TransactionEnd::Failed(error)
+            }
             (Some(keys), _) => TransactionEnd::Missing(keys),
             (None, Some(error)) => TransactionEnd::Failed(error),
             (None, None) => self.request().map_or_else(TransactionEnd::Failed, TransactionEnd::Planned),
@@ -702,6 +712,7 @@ impl<'a> KeyTransaction<'a> {
 
     fn request(&mut self) -> Result<Option<Request>, StoreError> {
         self.check_queues()?;
+        self.check_conditions()?;
         if self.edits.is_empty() {
             return Ok(None);
         }

@@ -105,7 +105,7 @@ impl Store {
         }
     }
 
-    fn check_limits(&self, request: &Request) -> Result<(), StoreError> {
+    pub(super) fn check_limits(&self, request: &Request) -> Result<(), StoreError> {
         match request {
             Request::Put { value, content_type, ttl, .. } => self.check_value(value, content_type, *ttl),
             Request::Patch { offset, value, content_type, .. } => {

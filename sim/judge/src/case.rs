@@ -282,7 +282,7 @@ impl<'a> Case<'a> {
 
     /// Whether the only copy of a write may be at the keeper of a queue.
     fn may_be_forwarded(write: &Write) -> bool {
-        write.copies() == 1 && write.is_routed
+        write.copies() == 1 && write.at.is_routed
     }
 
     /// Whether a resync may have dropped a write, because only nodes that had missed a garbage collection had it.
@@ -295,14 +295,14 @@ impl<'a> Case<'a> {
         }
         let outsiders = nodes.clone().filter(|node| !is_insider(*node)).count();
         let is_inside = write.copies() > outsiders
-            || !self.is_placed(write.at) && !write.is_routed && is_insider(write.at.node);
+            || !self.is_placed(write.at) && !write.at.is_routed && is_insider(write.at.node);
         let is_kept_inside = if self.is_final() { self.survives(write, is_insider) } else { is_inside };
         if is_kept_inside {
             return false;
         }
         let is_renewal = self.earlier(&self.subject.facts.renewals).any(|renewal| renewal.at == write.at);
         let may_be_author =
-            |node: &usize| *node == write.at.node || write.is_routed || self.is_placed(write.at);
+            |node: &usize| *node == write.at.node || write.at.is_routed || self.is_placed(write.at);
         let was_removed =
             |node: usize| self.cluster.nodes[node].removals.first().is_some_and(|at| *at <= until);
         self.excuses(Limit::RemovedRenewal, || {

@@ -14,8 +14,11 @@ impl<'a> Case<'a> {
         let Some(ttl) = write.ttl() else { return false };
         let clocks = &self.cluster.clocks;
         // A peer answers for a node that catches up, and for keys that the node does not hold.
-        let is_asked_elsewhere =
-            self.is_placed(by) || write.is_routed || self.read.is_majority || self.may_go_to_keeper(by);
+        let is_asked_elsewhere = self.is_placed(by)
+            || by.is_routed
+            || write.at.is_routed
+            || self.read.is_majority
+            || self.may_go_to_keeper(by);
         let latest = match is_asked_elsewhere {
             true => clocks.fastest(by.ended),
             false => clocks.hybrid(by.node, by.began, by.ended).max(clocks.confirmed(by.ended)),
@@ -26,7 +29,7 @@ impl<'a> Case<'a> {
         // A timestamp follows the earlier writes, but a deadline follows the clock of the node that has carried out the write.
         let Moment { node, began, ended, .. } = write.at;
         let writer_clock =
-            || match self.is_placed(write.at) || write.is_routed || self.may_go_to_keeper(write.at) {
+            || match self.is_placed(write.at) || write.at.is_routed || self.may_go_to_keeper(write.at) {
                 true => clocks.slowest(began, ended),
                 false => clocks.range(node, began, ended).0,
             };
@@ -85,7 +88,10 @@ impl<'a> Case<'a> {
     fn must_expire(&self, write: &Write) -> bool {
         let Moment { node, began, ended, .. } = self.read.at;
         let clocks = &self.cluster.clocks;
-        let is_asked_elsewhere = self.is_placed(self.read.at) || self.read.is_majority || write.is_routed;
+        let is_asked_elsewhere = self.is_placed(self.read.at)
+            || self.read.is_majority
+            || self.read.at.is_routed
+            || write.at.is_routed;
         let (own, slowest) = (clocks.range(node, began, ended).0, clocks.slowest(began, ended));
         // In a transaction that writes, a node that is far ahead of its peers goes by their clocks.
         let earliest = if is_asked_elsewhere || clocks.is_far_ahead(own, slowest) { slowest } else { own };

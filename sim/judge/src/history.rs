@@ -37,6 +37,8 @@ pub struct Settings {
     pub may_lack_evidence: bool,
     /// Whether its deletes leave no evidence at all, like those from below cluster level 3.
     pub has_old_deletes: bool,
+    /// Whether all nodes are near each other, and of a release that runs conditions at a keeper.
+    pub share_a_keeper: bool,
     /// The time in which two nodes are in step again after a start, a cut or a disturbance.
     pub recovery_time: Duration,
     /// The time in which a write then reaches the other node.
@@ -98,6 +100,19 @@ pub enum Action {
         /// The answer.
         outcome: Outcome,
     },
+    /// One write of a request with conditions, which a keeper may have run.
+    Conditional {
+        /// The key.
+        key: Bytes,
+        /// The change.
+        change: Change,
+        /// Whether the key had to be absent.
+        creates: bool,
+        /// The answer.
+        outcome: Outcome,
+    },
+    /// The id that a script has got for a job from the counter in this key.
+    Numbered(Bytes, Bytes),
     /// The sum that the increment in the preceding operation has returned.
     Sum(Bytes, Bytes),
     /// A read of one key.
@@ -129,6 +144,8 @@ pub enum Action {
         commands: Vec<Vec<Bytes>>,
         /// The replies that have arrived.
         replies: Vec<Reply>,
+        /// Whether a script has called them.
+        is_script: bool,
     },
     /// The node may have evicted this key.
     Evict(Bytes),

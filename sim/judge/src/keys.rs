@@ -19,6 +19,8 @@ pub(crate) struct Moment {
     pub operation: usize,
     /// Its position within that operation.
     pub step: usize,
+    /// Whether the keeper of a queue or a condition may have run it.
+    pub is_routed: bool,
 }
 
 /// The types of collections. Each hides those after it.
@@ -52,8 +54,8 @@ pub(crate) struct Write {
     pub is_observed: bool,
     /// Whether such a delete also removes a string that its node takes for expired.
     pub ends_expired: bool,
-    /// Whether the keeper of a queue may have run it.
-    pub is_routed: bool,
+    /// Whether it had the condition that its key is absent.
+    pub creates: bool,
     /// Whether it has pushed an item to the right end of a list.
     pub is_append: bool,
     /// The least and the greatest timestamp that it can have.
@@ -80,6 +82,8 @@ pub(crate) struct KeyFacts {
     /// The writes that set or lift a deadline, other than puts.
     pub renewals: Vec<Write>,
     pub evictions: Vec<Write>,
+    /// The ids that it has given to entries of its stream, or to jobs.
+    pub numbers: Vec<(Moment, Bytes)>,
     /// The beginning of the first command whose effect the judge does not know.
     pub unknown_since: Option<Duration>,
     pub reads: Vec<Read>,
@@ -120,7 +124,7 @@ impl Write {
             outcome,
             is_observed: false,
             ends_expired: false,
-            is_routed: false,
+            creates: false,
             is_append: false,
             stamps: (Stamp(0, 0), Stamp(u64::MAX, 0)),
             sightings: RefCell::default(),

@@ -28,6 +28,7 @@ mod space;
 
 mod violation;
 mod copies;
+mod winners;
 mod verdict;
 
 #[cfg(test)]

@@ -33,6 +33,8 @@ names! {
         NewNode = "new-node",
         MajorityRead = "majority-read",
         ConfirmedEdit = "confirmed-edit",
+        OneWinner = "one-winner",
+        UniqueNumbers = "unique-numbers",
         WrongClock = "wrong-clock",
         OnlyWritten = "only-written",
         SpaceReturns = "space-returns",

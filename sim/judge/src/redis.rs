@@ -46,14 +46,16 @@ struct Command<'a> {
     reply: Option<&'a Reply>,
     /// The number of nodes that have its writes, by a later `WAIT`.
     copies: usize,
-    is_routed: bool,
 }
 
 /// Adds the commands of one connection.
 pub(crate) fn add(keys: &mut Keys, at: Moment, commands: &[Vec<Bytes>], replies: &[Reply]) {
     let names: Vec<String> = commands.iter().map(|words| text(&words[0]).to_uppercase()).collect();
-    let is_routed =
-        names.iter().any(|name| kind_of(name).is_some_and(|kind| kind >= Kind::SortedSet) || name == "SPOP");
+    let uses_queue =
+        |name: &String| kind_of(name).is_some_and(|kind| kind >= Kind::SortedSet) || name == "SPOP";
+    let has_condition = names.iter().any(|name| ["GETSET", "MULTI"].contains(&name.as_str()))
+        || commands.iter().flatten().any(|word| word == "NX");
+    let at = Moment { is_routed: at.is_routed || has_condition || names.iter().any(uses_queue), ..at };
     let last_wait = names.iter().rposition(|name| name == "WAIT");
     let mut step = 0;
     for (position, reply) in executed(&names, replies) {
@@ -66,7 +68,7 @@ pub(crate) fn add(keys: &mut Keys, at: Moment, commands: &[Vec<Bytes>], replies:
             Some(Reply::Integer(others)) => 1 + usize::try_from(*others).unwrap_or(0),
             _ => 1,
         };
-        let mut command = Command { keys, at: Moment { step, ..at }, key, reply, copies, is_routed };
+        let mut command = Command { keys, at: Moment { step, ..at }, key, reply, copies };
         if !IGNORED.contains(&name) && (!is_plain_path(key) || command.add(name, arguments).is_none()) {
             for word in &commands[position][1..] {
                 note_unknown(&mut command.keys.key(word).unknown_since, at);
@@ -147,7 +149,8 @@ impl Command<'_> {
             ("GET", []) => self.read_string(),
             ("SET", [_, option]) if option == "NX" && self.reply == Some(&Reply::Null) => {}
             ("SET", [value, option]) if option == "NX" => {
-                self.write(Target::Key, Change::Put(value.clone(), Lifetime::Forever))
+                let write = self.next_write(Change::Put(value.clone(), Lifetime::Forever));
+                self.keys.add_write(self.key, Target::Key, Write { creates: true, ..write });
             }
             ("SET", [value]) => self.write(Target::Key, Change::Put(value.clone(), Lifetime::Forever)),
             ("SET", [value, unit, amount]) => {
@@ -193,6 +196,9 @@ impl Command<'_> {
             ("XADD", [id, ..]) if id == "*" => {
                 let name = format!("{}.{}", self.at.operation, self.at.step);
                 self.put(kind, &name.into(), &Bytes::new());
+                if let Some(Reply::Text(id)) = self.reply {
+                    self.keys.key(self.key).numbers.push((self.at, id.clone()));
+                }
             }
             ("HDEL" | "SREM" | "ZREM", names) => {
                 names.iter().for_each(|name| self.write(Target::Element(kind, name.clone()), Change::Delete));
@@ -262,7 +268,7 @@ impl Command<'_> {
         let stored = Outcome::Stored { stamp: None, copies: self.copies, is_majority: false };
         let outcome = if self.reply.is_some() { stored } else { Outcome::Unknown };
         let at = self.next_moment();
-        Write { is_observed: true, is_routed: self.is_routed, ..Write::new(at, change, outcome) }
+        Write { is_observed: true, ..Write::new(at, change, outcome) }
     }
 
     fn write(&mut self, target: Target, change: Change) {

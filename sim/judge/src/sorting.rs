@@ -55,7 +55,14 @@ impl Keys {
                 let seen = Seen::String(Found::Values(vec![sum.clone()]));
                 self.key(key).reads.push(Read { at, is_majority: false, seen });
             }
-            Action::Redis { commands, replies } => redis::add(self, at, commands, replies),
+            Action::Conditional { key, change, creates, outcome } => {
+                let write = Write::new(Moment { is_routed: true, ..at }, change.clone(), *outcome);
+                self.add_write(key, Target::Key, Write { creates: *creates, ..write });
+            }
+            Action::Numbered(key, id) => self.key(key).numbers.push((at, id.clone())),
+            Action::Redis { commands, replies, is_script } => {
+                redis::add(self, Moment { is_routed: *is_script, ..at }, commands, replies);
+            }
             Action::Evict(key) => {
                 self.key(key).evictions.push(Write::new(at, Change::Delete, Outcome::TimedOut(None)))
             }
@@ -107,13 +114,14 @@ fn moment(number: usize, operation: &Operation) -> Moment {
         ended: operation.ended,
         operation: number,
         step: 0,
+        is_routed: false,
     }
 }
 
 /// Fills in the latest time at which a write can have taken effect, and the timestamps that it can have.
 fn bound(write: &mut Write, cluster: &Cluster<'_>, placed_since: Duration) {
     let Moment { node, began, ended, .. } = write.at;
-    let may_be_forwarded = write.is_routed || placed_since <= ended;
+    let may_be_forwarded = write.at.is_routed || placed_since <= ended;
     if write.outcome == Outcome::Unknown {
         write.at.ended =
             if may_be_forwarded { NEVER } else { cluster.nodes[node].next_stop(began).max(ended) };

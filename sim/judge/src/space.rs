@@ -34,6 +34,7 @@ pub(crate) fn must_have_room(
         return false;
     }
     let at = Moment {
+        is_routed: false,
         node: refused.node,
         began: refused.began,
         ended: refused.ended,

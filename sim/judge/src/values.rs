@@ -203,7 +203,7 @@ impl<'a> Case<'a> {
     fn was_ahead(&self, earlier: &Write, later: &Write) -> bool {
         let clocks = &self.cluster.clocks;
         let Moment { node, began, ended, .. } = later.at;
-        let may_be_forwarded = later.is_routed || self.is_placed(later.at);
+        let may_be_forwarded = later.at.is_routed || self.is_placed(later.at);
         let shown =
             if may_be_forwarded { clocks.slowest(began, ended) } else { clocks.range(node, began, ended).0 };
         clocks.fastest(earlier.at.ended) >= shown

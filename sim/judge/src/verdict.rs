@@ -70,7 +70,11 @@ pub fn judge(history: &History) -> Verdict {
             caches.iter().filter(|(prefix, _)| key.starts_with(prefix)).map(|(_, since)| *since).min();
         let subject = Subject::new(&cluster, key, facts, full_since.unwrap_or(NEVER));
         let unknown_since = keys.unknown_since.into_iter().chain(facts.unknown_since).min();
-        verdict.judge_key(&subject, unknown_since.unwrap_or(NEVER));
+        let until = unknown_since.unwrap_or(NEVER);
+        verdict.judge_key(&subject, until);
+        verdict
+            .violations
+            .extend(subject.judge_winners(until).into_iter().chain(subject.judge_numbers(until)));
     }
     verdict.violations.extend(history.operations.iter().filter_map(|it| copies::judge(&cluster, it)));
     verdict.judge_space(history, &cluster, &keys);

@@ -6,6 +6,7 @@
 mod contest;
 mod majorities;
 pub(super) mod of_bytes;
+mod races;
 mod returns;
 
 use std::collections::BTreeSet;
@@ -100,6 +101,10 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         let mut run = story.into_run();
         run.set_policy(contest::FORKED, &format!("history:{}", strategy.name()));
         return run;
+    }
+    if story.commands.is_none() && races::are_drawn(seed) {
+        story.races();
+        return story.into_run();
     }
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {
         story.play(TinyStory::young_survivor);

@@ -35,6 +35,9 @@ pub(crate) fn without_script(words: &[String]) -> Vec<String> {
 pub(crate) const LOGGING_SCRIPT: &str =
     "return{redis.call('GETSET',ARGV[1],ARGV[2]),redis.call('RPUSH',KEYS[1],ARGV[2])}";
 
+/// A script that gives a job its id, as those of job libraries do: `EVAL SCRIPT 1 NAME:id`.
+pub(crate) const NUMBER_SCRIPT: &str = "return(redis.call('INCR',KEYS[1]))";
+
 /// The commands of a step, with a command or a transaction in place of each of these two scripts.
 pub(crate) fn without_scripts(commands: &[Vec<String>]) -> Vec<Vec<String>> {
     if let [words] = commands

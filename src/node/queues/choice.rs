@@ -1,6 +1,6 @@
 //! Gives the [ranking](crate::model::ranking) its facts, for Sentinel and for keepers alike.
 
-use crate::model::keeper::KeeperReply;
+use crate::model::keeper::{KeeperReply, KeeperRole};
 use crate::model::offer::{OfferTable, RedisOffer};
 use crate::model::ranking::{Burden, Contender, ranked};
 use crate::model::{KeeperStatus, Member, MemberState, Mode, NodeId, Now, Reply, RequestId};
@@ -54,7 +54,17 @@ impl<S: Storage> Node<S> {
     }
 
     /// A node with complete `replicas` offers no keeper while bulk data lies between the two. A call would hold its keys for long.
-    pub(crate) fn offer_holders(&self, mut holders: Vec<Option<NodeId>>, replicas: &[&Self]) -> Reply {
+    pub(crate) fn offer_holders(
+        &self,
+        mut holders: Vec<Option<NodeId>>,
+        replicas: &[&Self],
+        role: KeeperRole,
+    ) -> Reply {
+        let is_near =
+            |holder: &Option<NodeId>| holder.as_ref().is_none_or(|id| !self.links().is_far_for_keepers(id));
+        if role == KeeperRole::Conditions && holders.iter().any(is_near) {
+            holders.retain(is_near);
+        }
         let mut all = replicas.iter().copied().chain([self]);
         let is_complete = holders.contains(&None) && all.clone().all(|it| !it.state().may_lack_keys());
         if let Some(Some(keeper)) = holders.first().filter(|_| is_complete) {

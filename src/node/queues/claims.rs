@@ -1,19 +1,22 @@
-//! Decides whether a replica may hand out the items of queues.
+//! Decides whether a replica may hand out the items of queues, decide conditions, and give plain numbers.
 //!
 //! It needs a *grant* of every reachable replica, and all writes that these had seen. A replica that grants gives up its own
 //! grant from the other one. So two connected replicas are never keepers at once, whatever their clients choose. A grant stays
 //! valid until it is claimed back, as in the mutual exclusion of Carvalho and Roucairol (1983). There are no timers: clients
 //! repeat their requests.
+//!
+//! Conditions need only the grants of near replicas. Plain numbers need those of all replicas, also of the ones that are down.
 
 use std::time::Duration;
 
 use rand::Rng;
 
 use super::fate::WriteFate;
-use crate::model::keeper::{ClaimNote, ClaimState};
-use crate::model::{Ack, DotSet, Instant, Key, Member, MemberState, Mode, NodeId, Now};
+use crate::model::keeper::{ClaimNote, ClaimState, KeeperRole};
+use crate::model::{Ack, DotSet, Feature, Instant, Key, Member, MemberState, Mode, NodeId, Now};
 use crate::node::Node;
 use crate::protocol::Message;
+use crate::protocol::link::LinkView;
 use crate::protocol::questions::Asking;
 use crate::protocol::replication::hubs::hub_of;
 use crate::storage::rows::Record;
@@ -60,8 +63,31 @@ impl<S: Storage> Node<S> {
                 .iter()
                 .flat_map(Record::versions)
                 .any(|it| self.fate(it.dot, false) == WriteFate::Coming),
-            None => self.claim_state(host.cx.now.mono) == ClaimState::Held,
+            None => self.claim_state(host.cx.now.mono, self.rivals(host.cx.now.mono)) == ClaimState::Held,
         })
+    }
+
+    /// Whether the other members know that conditions run at a keeper.
+    pub(crate) fn has_kept_conditions(&self) -> bool {
+        self.cx.out.level.has(Feature::KeptConditions)
+    }
+
+    /// Whether this replica is the keeper among those that are near.
+    pub(crate) fn may_decide(&self, host: &Self) -> bool {
+        let now = host.cx.now.mono;
+        let near = || self.rivals_for(KeeperRole::Conditions, now, host.links());
+        near().next().is_none() || self.claim_state(now, near()) == ClaimState::Held
+    }
+
+    /// Whether this replica has a grant of each other one, with its writes. Each of these lacks one of this replica then. So at most one
+    /// has them all, and it stays that one during any outage.
+    pub(crate) fn has_all_grants(&self) -> bool {
+        let membership = &self.cx.membership;
+        let has_granted = |peer: &Member| {
+            self.queues.grants.get(&peer.id).is_some_and(|writes| self.cx.replica.seen().includes(writes))
+        };
+        !self.state().may_lack_keys()
+            && membership.others().filter(|peer| peer.state <= MemberState::Down).all(has_granted)
     }
 
     /// Whether a command for the keeper would wait for a far line: as a call to the first of the `holders`, or for a claim that no
@@ -72,12 +98,9 @@ impl<S: Storage> Node<S> {
         holders: impl FnOnce() -> Vec<Option<NodeId>>,
     ) -> bool {
         let (now, links) = (host.cx.now.mono, host.links());
-        // A new link counts as far until it is measured, but near nodes must keep their order from the start. A metered
-        // node needs no measurement, and gets none if it starts without its line.
-        let is_far =
-            |peer: &NodeId| links.is_metered_here() || links.is_known_as_far(peer) || links.is_cut_off(peer);
+        let is_far = |peer: &NodeId| links.is_far_for_keepers(peer);
         let has_far_rival = self.rivals(now).any(|peer| is_far(&peer.id));
-        if !has_far_rival || self.claim_state(now) == ClaimState::Held {
+        if !has_far_rival || self.claim_state(now, self.rivals(now)) == ClaimState::Held {
             return false;
         }
         self.rivals(now).all(|peer| is_far(&peer.id))
@@ -85,17 +108,22 @@ impl<S: Storage> Node<S> {
     }
 
     /// Sends the claims that are due.
-    pub(crate) fn claim(&mut self, now: Now) -> ClaimState {
+    pub(crate) fn claim(&mut self, now: Now, role: KeeperRole) -> ClaimState {
         if self.refuses(self.copies(Ack::Local)).is_some() {
             return ClaimState::Unfit;
         }
-        let state = self.claim_state(now.mono);
+        let rivals = || self.rivals_for(role, now.mono, self.links());
+        let state = self.claim_state(now.mono, rivals());
         if state != ClaimState::Pending {
             return state;
         }
-        let rivals: Vec<_> = self.rivals(now.mono).map(|peer| (peer.id.clone(), self.era(peer))).collect();
+        let rivals: Vec<_> = rivals().map(|peer| (peer.id.clone(), self.era(peer))).collect();
+        let reachable: Vec<_> = self.rivals(now.mono).map(|peer| peer.id.clone()).collect();
         let (cx, claims) = (&mut self.cx, &mut self.queues.claims);
-        claims.retain(|id, _| rivals.iter().any(|(peer, _)| peer == id));
+        claims.retain(|id, _| reachable.contains(id));
+        self.queues
+            .grants
+            .retain(|id, _| cx.membership.member(id).is_some_and(|it| it.state <= MemberState::Down));
         for (peer, era) in rivals {
             let claim = claims.entry(peer.clone()).or_default();
             if claim.era != era {
@@ -123,6 +151,7 @@ impl<S: Storage> Node<S> {
                 return;
             }
             *claim = PeerClaim { missing: claim.missing.take(), ..Default::default() };
+            self.queues.grants.remove(from);
             let known = self.handshakes.seen_by(from).filter(|_| own.run_count() > GRANT_RANGES_MAX);
             let seen = Some(known.map_or_else(|| own.clone(), |known| own.minus(known)));
             cx.out.count("keeper_grants", 1);
@@ -131,6 +160,7 @@ impl<S: Storage> Node<S> {
         if claim.era.is_some() && claim.nonce == nonce && !claim.is_granted {
             let since = claim.missing.take().filter(|(dots, _)| !own.includes(dots)).map_or(now, |it| it.1);
             (claim.is_granted, claim.asking) = (true, Asking::sent(now, CLAIM_INTERVAL));
+            self.queues.grants.insert(from.clone(), theirs.minus(own));
             if !own.includes(&theirs) {
                 claim.missing = Some((theirs.minus(own), since));
                 self.replication.pull_from(cx.now, hub_of(cx, from).unwrap_or(from));
@@ -138,7 +168,7 @@ impl<S: Storage> Node<S> {
         }
     }
 
-    fn claim_state(&self, now: Instant) -> ClaimState {
+    fn claim_state<'a>(&self, now: Instant, rivals: impl Iterator<Item = &'a Member>) -> ClaimState {
         if self.state().may_lack_keys() {
             return ClaimState::Unfit;
         }
@@ -157,7 +187,7 @@ impl<S: Storage> Node<S> {
                 _ => ClaimState::Pending,
             }
         };
-        self.rivals(now).map(with).max().unwrap_or(ClaimState::Held)
+        rivals.map(with).max().unwrap_or(ClaimState::Held)
     }
 
     /// The replicas that could be keepers, too. After a start, the stored member table is old, so all of them count.
@@ -166,6 +196,15 @@ impl<S: Storage> Node<S> {
             (now.since(self.started) < self.settings.timing.silence_max, &self.cx.membership);
         let worst = if is_early { MemberState::Down } else { MemberState::Suspect };
         membership.others().filter(move |peer| peer.state <= worst && membership.takes_data_from(&peer.id))
+    }
+
+    fn rivals_for<'a>(
+        &'a self,
+        role: KeeperRole,
+        now: Instant,
+        links: &'a LinkView,
+    ) -> impl Iterator<Item = &'a Member> {
+        self.rivals(now).filter(move |peer| role == KeeperRole::Queues || !links.is_far_for_keepers(&peer.id))
     }
 
     /// A value that changes after the peer has restarted, or this node was suspected. The peer may have gone on alone.

@@ -3,13 +3,13 @@
 //! | question | file |
 //! |---|---|
 //! | Which node is asked? | `choice` |
-//! | May this replica hand out items? | `claims` |
+//! | May this replica hand out items, decide conditions, or give plain numbers? | `claims` |
 //! | Is a write here, coming or lost? | `fate` |
 //! | May a call run, or its answer reach the client? | `delivery`, with the facts and time limits from `arrivals` |
 //! | Is the rest of a job in its other partitions? | `jobs` |
 //! | Which peers have a write? | `copies` |
 //!
-//! `gives_up` in `redis/serve_jobs.rs` decides when a keeper sends its caller to another holder.
+//! `gives_up` in `store/as_keeper.rs` decides when a keeper sends its caller to another holder.
 
 mod arrivals;
 mod choice;
@@ -27,13 +27,16 @@ use rand::Rng;
 
 use self::recent_writes::RecentWrites;
 use super::Node;
+use super::procedure::ProcedureRows;
 use crate::model::keeper::{KeeperReply, KeeperRequest};
+use crate::model::procedure::RecordPart;
 use crate::model::{Ack, Dot, DotSet, Instant, Key, Mode, NodeId, PartitionId, Refusal, Reply, RequestId};
 use crate::protocol::Message;
 use crate::protocol::calls::{CallArrival, CallTable};
 use crate::protocol::offers::OfferExchange;
-use crate::storage::Storage;
+use crate::storage::rows::Record;
 use crate::storage::sync_watch::SyncWatch;
+use crate::storage::{Storage, StorageError};
 
 /// Maximum time for which a request waits for a collection. Its replica may have moved.
 const AWAIT_TIME_MAX: Duration = Duration::from_secs(20);
@@ -42,6 +45,8 @@ const AWAIT_TIME_MAX: Duration = Duration::from_secs(20);
 #[derive(Debug, Default)]
 pub(crate) struct QueueState {
     claims: BTreeMap<NodeId, claims::PeerClaim>,
+    /// The grants that it has not given back, each with the writes that were missing then. Unlike a claim, they outlast an outage.
+    grants: BTreeMap<NodeId, DotSet>,
     /// The owners of the collections that this replica has changed in this turn.
     changed: Vec<Key>,
     /// The versions of the elements that it has removed in this turn.
@@ -102,17 +107,21 @@ impl<S: Storage> Node<S> {
         }
     }
 
-    pub(super) fn on_keeper_request(&mut self, id: RequestId, request: KeeperRequest) {
+    pub(super) fn on_keeper_request(
+        &mut self,
+        id: RequestId,
+        request: KeeperRequest,
+    ) -> Result<(), StorageError> {
         let now = self.cx.now;
         let reply = match request {
-            KeeperRequest::Holders(_, true) if self.is_read_only() => {
+            KeeperRequest::Holders(_, true, _) if self.is_read_only() => {
                 Reply::Refused(self.refuses(self.copies(Ack::Local)).expect("the mode allows no writes"))
             }
             // The rest of a job would not fit.
-            KeeperRequest::Holders(_, true) if self.has_left_out() => Reply::Refused(Refusal::DiskFull),
-            KeeperRequest::Holders(..) => {
+            KeeperRequest::Holders(_, true, _) if self.has_left_out() => Reply::Refused(Refusal::DiskFull),
+            KeeperRequest::Holders(.., role) => {
                 self.refresh_offers(now);
-                self.offer_holders(self.holders(|_| true), &[])
+                self.offer_holders(self.holders(|_| true), &[], role)
             }
             KeeperRequest::Servers(_) => Reply::Keeper(KeeperReply::Holders(Vec::new())),
             KeeperRequest::HandOver if self.hand_over(self.is_named()) => Reply::Done,
@@ -120,13 +129,25 @@ impl<S: Storage> Node<S> {
             KeeperRequest::AfterRemovals(scope, since, _) if self.is_removing_from(&scope, since) => {
                 Reply::Keeper(KeeperReply::Removing)
             }
-            KeeperRequest::AfterRemovals(.., request) => return self.on_keeper_request(id, *request),
-            KeeperRequest::Claim(_) => Reply::Keeper(KeeperReply::Claim(self.claim(now))),
-            KeeperRequest::Call(to, bytes) => return self.queues.calls.call(&mut self.cx, id, to, bytes),
+            KeeperRequest::AfterRemovals(scope, _, request) => {
+                for key in &scope.keys {
+                    for write in self.writes_in(self.record(key, RecordPart::Head)?.as_ref()) {
+                        self.queues.note_needed(now.mono, PartitionId::UNPLACED, write);
+                    }
+                }
+                return self.on_keeper_request(id, *request);
+            }
+            KeeperRequest::Claim(_, role) => Reply::Keeper(KeeperReply::Claim(self.claim(now, role))),
+            KeeperRequest::Call(to, bytes) => {
+                self.queues.calls.call(&mut self.cx, id, to, bytes);
+                return Ok(());
+            }
             KeeperRequest::Listen => {
                 self.queues.calls.run.get_or_insert_with(|| self.cx.rng.next_u64());
-                let Some(previous) = self.queues.listener.replace(id) else { return };
-                return self.cx.out.reply(previous, Reply::Done);
+                if let Some(previous) = self.queues.listener.replace(id) {
+                    self.cx.out.reply(previous, Reply::Done);
+                }
+                return Ok(());
             }
             KeeperRequest::Answer(call, bytes) => {
                 self.queues.calls.answer(now.mono, call, bytes);
@@ -134,10 +155,19 @@ impl<S: Storage> Node<S> {
             }
             KeeperRequest::Await(key) => {
                 self.queues.awaits_end.get_or_insert(now.mono + AWAIT_TIME_MAX);
-                return self.queues.awaited.entry(key).or_default().push(id);
+                self.queues.awaited.entry(key).or_default().push(id);
+                return Ok(());
             }
         };
         self.cx.out.reply(id, reply);
+        Ok(())
+    }
+
+    /// The writes that a call or an answer about a record has to name. A client may have read them here, so the other node must not
+    /// show an older value. It also waits for all earlier writes of their origins, so this replica must be able to send those.
+    pub(crate) fn writes_in(&self, record: Option<&Record>) -> Vec<Dot> {
+        let dots = record.into_iter().flat_map(Record::versions).map(|version| version.dot);
+        dots.filter(|dot| self.has_up_to(*dot)).collect()
     }
 
     /// Whether this node does not even forward writes.

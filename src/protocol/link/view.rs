@@ -141,6 +141,12 @@ impl LinkView {
         self.is_far(peer) && !self.reaches(peer)
     }
 
+    /// Whether a request does without a keeper that is this peer. A new link counts as far until it is measured, but near nodes
+    /// must keep their order from the start. A metered node needs no measurement, and gets none if it starts without its line.
+    pub(crate) fn is_far_for_keepers(&self, peer: &NodeId) -> bool {
+        self.is_metered_here() || self.is_known_as_far(peer) || self.is_cut_off(peer)
+    }
+
     /// Whether this node has the setting `metered`, which makes all its paths far.
     pub(crate) fn is_metered_here(&self) -> bool {
         self.linking == Linking::Metered

@@ -43,7 +43,7 @@ pub(in crate::redis) fn add(
     if highest == 0 {
         return Err("ERR The ID specified in XADD must be greater than 0-0".into());
     }
-    let is_far = highest == LogId::MAX && call.transaction.is_far_from_keeper(&call.key(name)?);
+    let is_shared = highest == LogId::MAX && call.transaction.shared_numbering(&call.key(name)?).is_some();
     let mut log = StreamLog::new(call.open(name, Stream)?)?;
     if options.must_exist && !log.exists() {
         return Ok(RedisReply::Null);
@@ -55,7 +55,7 @@ pub(in crate::redis) fn add(
     if id > highest {
         return Err("ERR The ID specified in XADD is equal or smaller than the target stream top item".into());
     }
-    let id = if is_far { log.own_id_from(id) } else { id };
+    let id = if is_shared { log.own_id_from(id) } else { id };
     log.append(id, words)?;
     options.trim(&mut log)?;
     Ok(id_reply(id))

@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::{KeyTransaction, TransactionEnd, TransactionSource};
+use crate::model::keeper::KeeperRole;
 use crate::model::key_scope::KeyScope;
 use crate::model::{Key, NodeId};
 use crate::protocol::replication::items::is_item_row;
@@ -21,6 +22,18 @@ impl KeyTransaction<'_> {
     /// Lets this run count only on the node that hands out the items of a key: see [`StoreError::needs_keeper`].
     pub fn require_keeper(&mut self, key: Key) {
         self.queues.insert(key);
+    }
+
+    /// Lets this run count only on the node that decides the conditions on all keys that it uses, whether it writes or not. A node
+    /// that has not heard of a lock would otherwise release nothing.
+    pub fn make_conditional(&mut self) {
+        self.is_conditional = true;
+    }
+
+    /// A random number that stands for this process, if another node may give out numbers from this key at the same time.
+    pub fn shared_numbering(&self, key: &Key) -> Option<u64> {
+        let TransactionSource::Turn(reader) = &self.source else { return None };
+        (!reader.numbers_alone(key)).then(|| reader.writer_numbers().1)
     }
 
     /// Whether an append to a key would have to wait for a far line, if it ran at the keeper.
@@ -57,6 +70,14 @@ impl KeyTransaction<'_> {
         foreign.or(early).map_or(Ok(()), |key| Err(StoreError::lacking(key)))
     }
 
+    /// Fails if another node has to decide this run.
+    pub(super) fn check_conditions(&self) -> Result<(), StoreError> {
+        let (TransactionSource::Turn(reader), true) = (&self.source, self.is_conditional) else {
+            return Ok(());
+        };
+        reader.undecided(&self.used).map_or(Ok(()), |key| Err(StoreError::undecided(key)))
+    }
+
     /// A run need not wait for an answer if it writes nothing, or if it pushes to each of its keys that is held.
     pub(super) fn hold_wait(&self) -> HoldWait {
         if self.away.is_empty() || self.edits.is_empty() {
@@ -79,7 +100,11 @@ impl KeyTransaction<'_> {
         match (end, &self.caller) {
             (TransactionEnd::Missing(_), _) => None,
             (TransactionEnd::Failed(error), _) if error.detour().is_some() => {
-                Some(Detour::Keeper(error.needs_keeper()?.clone(), used()))
+                let key = error.needs_keeper()?;
+                let is_for_condition = self.is_conditional && self.queues.is_empty()
+                    || matches!(error.detour(), Some(Detour::Keeper(.., KeeperRole::Conditions)));
+                let role = if is_for_condition { KeeperRole::Conditions } else { KeeperRole::Queues };
+                Some(Detour::Keeper(key.clone(), used(), role))
             }
             (_, Some(caller)) => Some(used()).filter(|used| !caller.held.includes(used)).map(Detour::Unheld),
             _ if self.away.is_empty() => None,

@@ -194,6 +194,28 @@ fn a_patch_that_has_missed_a_delete_leaves_the_new_value_alone() {
 }
 
 #[test]
+fn only_one_write_finds_a_key_absent_among_connected_near_nodes() {
+    let near = Story::lww().with(|settings| settings.share_a_keeper = true);
+    let take = |story: Story, node| story.run(node, "SET k mine NX");
+
+    take(take(near.clone(), A), B).breaks(Rule::OneWinner);
+    take(take(near.clone(), A).delete(C), B).get(B, "mine").passes();
+    take(take(near.isolate(B), A), B).get(B, "mine").passes();
+    take(take(Story::lww(), A), B).get(B, "mine").passes();
+}
+
+#[test]
+fn no_id_is_given_twice_even_by_separated_nodes() {
+    let add = |story: Story, node, id| story.redis(node, "XADD k * f v", Reply::Text(bytes(id)));
+    let story = add(Story::lww().isolate(B), A, "7-0");
+
+    add(story.clone(), B, "7-1").redis(B, "XLEN k", Reply::Integer(1)).passes();
+    add(story.clone(), B, "7-0").breaks(Rule::UniqueNumbers);
+    let job = || Action::Numbered(bytes("k"), bytes("1"));
+    Story::lww().isolate(B).act(A, job()).act(B, job()).breaks(Rule::UniqueNumbers);
+}
+
+#[test]
 fn two_writers_that_race_on_the_larger_side_beat_a_stale_edit() {
     let cut =
         Story::new(NETWORK).with(|settings| settings.delivery_time = std::time::Duration::from_millis(1500));

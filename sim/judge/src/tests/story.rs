@@ -161,7 +161,11 @@ impl Story {
     pub fn redis(self, node: usize, command: &str, reply: Reply) -> Story {
         self.act(
             node,
-            Action::Redis { commands: vec![command.split(' ').map(bytes).collect()], replies: vec![reply] },
+            Action::Redis {
+                commands: vec![command.split(' ').map(bytes).collect()],
+                replies: vec![reply],
+                is_script: false,
+            },
         )
     }
 

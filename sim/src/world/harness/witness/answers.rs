@@ -13,7 +13,7 @@ use crate::calls::client::filled;
 use crate::check::answers::{CallAnswer, Shown, ShownState};
 use crate::oracle::steps::write_of;
 use crate::plan::calls::TOGGLE_SCRIPT;
-use crate::scenario::calls::{ApplyPart, CallKind, ITEM, PartAction, without_scripts};
+use crate::scenario::calls::{ApplyPart, CallKind, Guard, ITEM, NUMBER_SCRIPT, PartAction, without_scripts};
 
 /// The outcome of a write whose answer names neither a timestamp nor copies.
 const STORED: Outcome = Outcome::Stored { stamp: None, copies: 1, is_majority: false };
@@ -25,7 +25,7 @@ pub(in crate::world) fn bytes_of(key: &Key) -> Bytes {
 /// The keys that an action may have given a string.
 pub(in crate::world) fn written_keys(action: &Action) -> Vec<&Bytes> {
     match action {
-        Action::Write { key, .. } => vec![key],
+        Action::Write { key, .. } | Action::Conditional { key, .. } => vec![key],
         Action::Redis { commands, .. } => {
             let is_of_string = |words: &&Vec<Bytes>| {
                 ["SET", "GETSET", "INCR", "DECR", "APPEND"]
@@ -182,7 +182,10 @@ pub(in crate::world) fn of_call(
         (CallKind::List { prefix, .. }, CallAnswer::Keys(shown)) => {
             vec![Action::List { prefix: without_slash(prefix), found: listed(shown) }]
         }
-        (CallKind::Apply(parts), _) => parts.iter().filter_map(|part| of_part(part, outcome?)).collect(),
+        (CallKind::Apply(parts), _) => {
+            let is_conditional = parts.iter().any(|part| part.guard.is_some());
+            parts.iter().filter_map(|part| of_part(part, outcome?, is_conditional)).collect()
+        }
         (CallKind::Increment(key, amount), _) => {
             let change = Change::Add(*amount, reknit_judge::Lifetime::Keep);
             let write = outcome.map(|outcome| Action::Write {
@@ -197,7 +200,7 @@ pub(in crate::world) fn of_call(
         (CallKind::Purge(prefix), _) => {
             vec![Action::Purge { prefix: without_slash(prefix), is_done: outcome == Some(STORED) }]
         }
-        (CallKind::Redis(commands), _) => vec![of_commands(commands, replies)],
+        (CallKind::Redis(commands), _) => of_commands(commands, replies),
         _ => Vec::new(),
     }
 }
@@ -210,7 +213,7 @@ fn listed(shown: &Shown) -> Vec<(Bytes, Option<Vec<Bytes>>)> {
     shown.keys.iter().map(|(key, state)| (bytes_of(key), values(state))).collect()
 }
 
-fn of_part(part: &ApplyPart, outcome: Outcome) -> Option<Action> {
+fn of_part(part: &ApplyPart, outcome: Outcome, is_conditional: bool) -> Option<Action> {
     let change = match &part.action {
         PartAction::Put { value, size, ttl } => Change::Put(
             filled(value, size.unwrap_or_default()),
@@ -220,17 +223,27 @@ fn of_part(part: &ApplyPart, outcome: Outcome) -> Option<Action> {
         PartAction::Add(amount) => Change::Add(*amount, reknit_judge::Lifetime::Keep),
         PartAction::Check => return None,
     };
-    Some(Action::Write { key: part.key.clone().into(), change, context: Context::Held, outcome })
+    let key = part.key.clone().into();
+    Some(match is_conditional {
+        true => Action::Conditional { key, change, creates: part.guard == Some(Guard::Absent), outcome },
+        false => Action::Write { key, change, context: Context::Held, outcome },
+    })
 }
 
 /// Puts commands in the place of the simulator's own scripts.
-fn of_commands(commands: &[Vec<String>], replies: Vec<RedisReply>) -> Action {
+fn of_commands(commands: &[Vec<String>], replies: Vec<RedisReply>) -> Vec<Action> {
     let mut replies: Vec<_> = replies.into_iter().map(redis_reply).collect();
     if let [words] = commands
         && let [_, script, _, key, value] = &words[..]
         && script == TOGGLE_SCRIPT
     {
-        return of_toggle(key.clone().into(), value.clone().into(), replies);
+        return vec![of_toggle(key.clone().into(), value.clone().into(), replies)];
+    }
+    if let [words] = commands
+        && let [_, script, _, key] = &words[..]
+        && script == NUMBER_SCRIPT
+    {
+        return of_number(key.clone().into(), replies.first());
     }
     let plain = without_scripts(commands);
     if plain.len() > commands.len() {
@@ -239,21 +252,34 @@ fn of_commands(commands: &[Vec<String>], replies: Vec<RedisReply>) -> Action {
         replies = queued.chain(replies).collect();
     }
     let known = plain.into_iter().filter(|words| !words.iter().any(|word| word == ITEM));
-    Action::Redis {
+    vec![Action::Redis {
         commands: known.map(|words| words.into_iter().map(Bytes::from).collect()).collect(),
         replies,
-    }
+        is_script: commands.iter().any(|words| words[0] == "EVAL"),
+    }]
 }
 
 /// The script sets a key that is absent, and otherwise deletes it. Its reply tells which.
 fn of_toggle(key: Bytes, value: Bytes, replies: Vec<reknit_judge::Reply>) -> Action {
-    let set = vec!["SET".into(), key.clone(), value];
+    let set = vec!["SET".into(), key.clone(), value, "NX".into()];
     let delete = vec!["DEL".into(), key];
-    match replies.first() {
-        Some(reknit_judge::Reply::Text(_)) => Action::Redis { commands: vec![set], replies },
-        Some(reknit_judge::Reply::Integer(_)) => Action::Redis { commands: vec![delete], replies },
-        _ => Action::Redis { commands: vec![set, delete], replies: Vec::new() },
-    }
+    let (commands, replies) = match replies.first() {
+        Some(reknit_judge::Reply::Text(_)) => (vec![set], replies),
+        Some(reknit_judge::Reply::Integer(_)) => (vec![delete], replies),
+        _ => (vec![set, delete], Vec::new()),
+    };
+    Action::Redis { commands, replies, is_script: true }
+}
+
+/// The script increments a counter. Its reply is an id, which need not be the sum.
+fn of_number(key: Bytes, reply: Option<&reknit_judge::Reply>) -> Vec<Action> {
+    let id = match reply {
+        Some(reknit_judge::Reply::Integer(id)) => Some(Action::Numbered(key.clone(), id.to_string().into())),
+        _ => None,
+    };
+    let outcome = if id.is_some() { STORED } else { Outcome::Unknown };
+    let change = Change::Add(1, reknit_judge::Lifetime::Keep);
+    [Action::Conditional { key, change, creates: false, outcome }].into_iter().chain(id).collect()
 }
 
 fn redis_reply(reply: RedisReply) -> reknit_judge::Reply {

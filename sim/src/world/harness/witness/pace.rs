@@ -34,6 +34,7 @@ pub(in crate::world) fn settings_of(
     let (recovery_time, delivery_time) = if scenario.sites.are_used() { SITE_PACE } else { FAST_PACE };
     let bytes: usize = scenario.timeline.iter().map(|timed| bytes_of(&timed.step)).sum();
     let may_lag = bytes > BYTES_MAX || config.disk_size.is_some() || scenario.disks.past_starts > 0;
+    let has_earlier_release = scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Downgrade(_)));
     Settings {
         nodes: scenario.all_nodes().cloned().collect(),
         policies: scenario
@@ -50,6 +51,7 @@ pub(in crate::world) fn settings_of(
             || scenario.disks.past_starts >= STARTS_KEPT
             || config.has_old_deletes,
         has_old_deletes: config.has_old_deletes,
+        share_a_keeper: !scenario.sites.are_used() && !has_earlier_release,
         recovery_time,
         delivery_time: if may_lag { Duration::MAX } else { delivery_time },
     }

@@ -1,0 +1,90 @@
+//! Gives a client's conditional write to the keeper of its keys, so that near nodes cannot both let one succeed.
+//!
+//! The store's own conditions stay at its node. They only keep a write from replacing what it has not read.
+
+use std::time::Duration;
+
+use super::as_keeper::if_keeper;
+use super::error::StoreError;
+use super::holders::HolderSearch;
+use super::remote_call::RemoteCall;
+use super::state::Store;
+use crate::driver::PendingReply;
+use crate::model::keeper::KeeperRole;
+use crate::model::key_scope::KeyScope;
+use crate::model::{Reply, Request};
+
+/// The write of a client, on its way to this node.
+pub(crate) struct PendingWrite {
+    reply: PendingReply,
+    /// Set if this node may leave it to another one.
+    conditional: Option<Box<Request>>,
+}
+
+impl Store {
+    /// Like [`Store::start`], for a write that may have a client's condition. Later writes can overtake it if it has one.
+    pub(crate) async fn start_write(&self, request: Request) -> Result<PendingWrite, StoreError> {
+        if !request.is_conditional() {
+            return Ok(PendingWrite { reply: self.start(request).await?, conditional: None });
+        }
+        self.check_limits(&request)?;
+        let reply = Box::pin(self.send_unless_held(&request)).await?;
+        Ok(PendingWrite { reply, conditional: Some(Box::new(request)) })
+    }
+
+    /// Like [`Store::finish_with`], for such a write.
+    pub(crate) async fn finish_write<F: Future<Output = ()>>(
+        &self,
+        PendingWrite { reply, conditional }: PendingWrite,
+        allowed: Duration,
+        timer: impl FnOnce(Duration) -> F,
+    ) -> Result<Reply, StoreError> {
+        match (self.finish_with(reply, allowed, timer).await?, conditional) {
+            (Reply::Done, Some(request)) => Box::pin(self.write_at_keeper(&request)).await,
+            (reply, _) => Ok(reply),
+        }
+    }
+
+    /// Like [`Store::replace`], for a write that may have a client's condition.
+    pub(crate) async fn write_for_client(
+        &self,
+        request: Request,
+        timeout: Duration,
+    ) -> Result<Reply, StoreError> {
+        if !request.is_conditional() {
+            return self.replace(request, timeout).await;
+        }
+        let permit = self.reserve(1).await;
+        let pending = self.start_write(request).await?;
+        // A write that is away must not use up the quota of the calls that this node serves.
+        drop(permit);
+        self.finish_write(pending, timeout, |limit| self.sleep(limit)).await
+    }
+
+    async fn send_unless_held(&self, request: &Request) -> Result<PendingReply, StoreError> {
+        self.send_past_holds(|_| KeyScope::of(request.keys().cloned()), if_keeper(request)).await
+    }
+
+    async fn write_at_keeper(&self, request: &Request) -> Result<Reply, StoreError> {
+        let scope = KeyScope::of(request.keys().cloned());
+        let keys = scope.keys.iter().cloned().collect();
+        let mut search = HolderSearch::new(self, keys, true, KeeperRole::Conditions);
+        loop {
+            let answer = match search.next().await? {
+                Some(node) => {
+                    self.call_holding(&node, RemoteCall::<()>::Write(request.clone()), &scope, true).await
+                }
+                None => {
+                    let attempt =
+                        || async { self.decided(request, self.send_unless_held(request).await?).await };
+                    self.as_keeper(attempt).await
+                }
+            };
+            match answer {
+                Ok(Some(reply)) => return Ok(reply),
+                Ok(None) => search.restart(),
+                Err(error) => search.go_on(error)?,
+            }
+        }
+    }
+}
