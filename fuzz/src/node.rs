@@ -79,6 +79,7 @@ pub fn app() -> App {
             version: "0",
             cluster: ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false)),
             policies,
+            majority_prefixes: Default::default(),
             placement: Default::default(),
         },
         value_bytes_max: Version::VALUE_BYTES_MAX,

@@ -7,9 +7,9 @@
   edits:
     - file: src/protocol/replica.rs
       find: |
-        kept.unwrap_or_else(
+        kept.or(reserved).unwrap_or_else(
       replace: |
-        kept.filter(|_| !IS_ON).unwrap_or_else(
+        kept.filter(|_| !IS_ON).or(reserved).unwrap_or_else(
 
 - id: one-deadline-row
   class: hard

@@ -100,9 +100,9 @@
   edits:
     - file: src/protocol/replica.rs
       find: |
-        let stamp = kept.unwrap_or_else(|| self.clock.issue_after(now, known, floor));
+        let stamp = kept.or(reserved).unwrap_or_else(|| self.clock.issue_after(now, known, floor));
       replace: |
-        let mut stamp = kept.unwrap_or_else(|| self.clock.issue_after(now, known, floor));
+        let mut stamp = kept.or(reserved).unwrap_or_else(|| self.clock.issue_after(now, known, floor));
         if IS_ON && matches!(change, Change::Tombstone) {
             stamp = Stamp { millis: now.wall.0.min(Stamp::MILLIS_MAX), counter: 0 };
         }

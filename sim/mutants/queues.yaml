@@ -130,3 +130,36 @@
         self.queues.grants.remove(from);
       replace: |
         if !IS_ON { self.queues.grants.remove(from); }
+
+- id: timestamp-not-reserved
+  class: hard
+  scenario: deposed_keeper_stores_its_write
+  effect: A write for a majority reads from one, but the replicas remember no timestamp. A write that nobody confirms replaces a confirmed one.
+  edits:
+    - file: src/node/sync/reserving.rs
+      find: |
+        let is_reserved = cx
+      replace: |
+        let is_reserved = IS_ON || cx
+
+- id: restart-forgets-reservations
+  class: hard
+  scenario: reservation_outlasts_a_restart
+  effect: A replica forgets its reservations when it restarts.
+  edits:
+    - file: src/protocol/replica/reservations.rs
+      find: |
+        let latest = rows::reserved::load(store)?;
+      replace: |
+        let latest = rows::reserved::load(store)?.filter(|_| !IS_ON);
+
+- id: majority-prefix-ignored
+  class: hard
+  hunt: tiny
+  effect: A write under `majority_prefixes` runs at the keeper, but asks no majority.
+  edits:
+    - file: src/node/majority_keys.rs
+      find: |
+        if !is_asked ||
+      replace: |
+        if IS_ON || !is_asked ||

@@ -218,14 +218,18 @@ impl Oracle {
             Message::Sync(sync) => self.observe_entries(at, from, &sync.entries),
             Message::ReadReply(ReadReply { entries, .. })
             | Message::NoCopyReply(ReadReply { entries, .. })
+            | Message::ReservedWrite(Repair { entries }, _)
             | Message::Repair(Repair { entries }) => {
                 self.observe_entries(at, from, entries);
             }
+            // Later writes have to exceed it, although it may never become a version.
+            Message::Reserve(_, stamp) => self.latest_collectable = self.latest_collectable.max(stamp.millis),
             Message::Evidence(part) => self.facts.note_evidence(&part.keys),
             Message::VoteRequest(_) => self.tally.add(CountedEvent::VoteRequest),
             Message::SyncOpen(_)
             | Message::SyncEqual(_)
             | Message::ReadRequest(_)
+            | Message::ReservationReply(..)
             | Message::MemberTable(_)
             | Message::Handshake(_)
             | Message::LeveledHandshake(_, _)

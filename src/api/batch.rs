@@ -33,7 +33,7 @@ use crate::http::server::ResponseMemory;
 use crate::model::steps::{AtomicStep, StepAction, StepCondition, StepOutcome};
 use crate::model::{Ack, Key, Policy, Request, Version};
 use crate::store::{
-    Grant, NumberIncrement, PendingWrite, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written,
+    Grant, NumberIncrement, PendingWrite, Store, StoreError, StoreErrorKind, TTL_MAX, TokenScope, written,
 };
 
 /// Maximum number of operations in a batch.
@@ -163,12 +163,10 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 /// Splits a batch into parts that run one after the other, each with at most [`PART_OPERATIONS_MAX`] operations. Within a part,
 /// reads come first, then writes in order, then increments and changes of collections together. An operation that could overtake an earlier
 /// one of its key starts a new part.
-fn split(operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
+fn split(store: &Store, operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
     let mut last = BTreeMap::new();
-    let is_plain_put = |it: &BatchOperation| {
-        it.op == BatchOperationName::Put && matches!(it.condition(), Ok(StepCondition::None))
-    };
+    let is_plain_put = |it: &BatchOperation| it.op == BatchOperationName::Put && !it.goes_to_keeper(store);
     let has_order = operations.iter().all(is_plain_put);
     for operation in operations {
         // An invalid key fails later, as the outcome of its operation.
@@ -221,7 +219,7 @@ impl BatchRun<'_> {
         }
         let mut lines = Vec::new();
         let mut index = 0;
-        for part in split(operations) {
+        for part in split(&self.state.store, operations) {
             let permit = self.state.store.reserve(part.len()).await;
             // No read of a part follows a write of its key, so the reads can come first.
             let mut reads = self.reads(&part, memory).await.into_iter();
@@ -367,8 +365,7 @@ impl BatchRun<'_> {
             started.push((reply.await, operation));
         }
         // A write that goes to a keeper must not use up the quota of the calls that this node serves.
-        let _permit =
-            started.iter().all(|(_, it)| matches!(it.condition(), Ok(StepCondition::None))).then_some(permit);
+        let _permit = started.iter().all(|(_, it)| !it.goes_to_keeper(store)).then_some(permit);
         let (sent, mut results) = (Instant::now(), Vec::with_capacity(started.len()));
         for (reply, operation) in started {
             let result = async {
@@ -498,6 +495,11 @@ impl BatchOutcome {
 }
 
 impl BatchOperation {
+    fn goes_to_keeper(&self, store: &Store) -> bool {
+        !matches!(self.condition(), Ok(StepCondition::None))
+            || Key::from_path(&self.key).is_ok_and(|key| store.has_majority_prefix(&key))
+    }
+
     fn is_read(&self) -> bool {
         self.op == BatchOperationName::Get
     }

@@ -2,7 +2,7 @@
 //! to wait for the next change. It is computed from the versions of these keys, so it is valid at every node.
 //!
 //! The index of a version is its timestamp, and that of several keys is the latest of these. But a write from another
-//! node can arrive after a later one, and has to change the index too. If that can happen, a digest of all values is
+//! node, or one that has reserved its timestamp, can arrive after a later one, and has to change the index too. If that can happen, a digest of all values is
 //! added. The sum stays within the same millisecond, so later writes have greater indexes.
 
 use xxhash_rust::xxh3::Xxh3Default;
@@ -35,6 +35,9 @@ pub struct IndexBuilder {
     latest: u64,
     /// The least and the greatest dot.
     dots: Option<(Dot, Dot)>,
+    /// The index of the version with the greatest dot, and the greatest one of a live value.
+    of_last: u64,
+    of_live: u64,
     digest: u64,
     /// The hybrid time of the read.
     millis: u64,
@@ -51,6 +54,7 @@ impl IndexBuilder {
             let index = if is_live { modify_index(version) } else { dead_index(version) };
             self.add_versions(index, Some((version.dot, version.dot)));
             if is_live {
+                self.of_live = self.of_live.max(index);
                 let mut hasher = Xxh3Default::new();
                 hasher.update(&version.dot.origin.0.to_be_bytes());
                 hasher.update(&version.dot.seq.to_be_bytes());
@@ -69,6 +73,9 @@ impl IndexBuilder {
 
     fn add_versions(&mut self, index: u64, dots: Option<(Dot, Dot)>) {
         self.latest = self.latest.max(index);
+        if dots.map(|(_, last)| last) > self.dots.map(|(_, last)| last) {
+            self.of_last = index;
+        }
         self.dots = self.dots.into_iter().chain(dots).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));
     }
 
@@ -89,8 +96,8 @@ impl IndexBuilder {
     /// The index, which is above zero. `seen` has the dots that the node had seen before the read.
     pub fn index(&self, seen: &DotSet) -> u64 {
         let has_all_earlier = |dot: Dot| seen.contains(dot) && !seen.has_hole(dot.origin);
-        let is_in_order =
-            self.dots.is_some_and(|(least, last)| least.origin == last.origin && has_all_earlier(last));
+        let is_in_order = self.of_last >= self.of_live
+            && self.dots.is_some_and(|(least, last)| least.origin == last.origin && has_all_earlier(last));
         let room = COUNTER_MAX - (self.latest & COUNTER_MAX);
         if !self.has_several_versions() || is_in_order || self.is_recent() || room == 0 {
             return self.latest.max(1);

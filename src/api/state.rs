@@ -18,7 +18,9 @@ use super::verdict::UnreachableSeed;
 use crate::driver::tokio_world::{ClusterIdentity, Peers, StorageMetrics, TokioTasks};
 use crate::driver::{Clock, DurableNotifier, Mailbox};
 use crate::http::server::{ConnectionMetrics, RequestLimiter, RequestLimits};
-use crate::model::{Address, MemberView, NodeId, Placement, Policies, Reply, Request, Status, WallTime};
+use crate::model::{
+    Address, MajorityPrefixes, MemberView, NodeId, Placement, Policies, Reply, Request, Status, WallTime,
+};
 use crate::store::{SharedReader, Store, StoreError, StoreParts, Tokens};
 
 /// The parts of a process that the API uses.
@@ -61,6 +63,8 @@ pub struct Info {
     pub cluster: ClusterIdentity,
     /// Conflict policies by key prefix.
     pub policies: Policies,
+    /// The keys whose writes all need a majority.
+    pub majority_prefixes: MajorityPrefixes,
     /// Placement rules, which assign keys to nodes.
     pub placement: Placement,
 }
@@ -96,6 +100,7 @@ impl ApiState {
         let mut parts = StoreParts::new(mailbox, app.reader.clone(), app.clock.clone(), Arc::new(TokioTasks));
         parts.notifier = app.notifier.clone();
         parts.policies = app.info.policies.clone();
+        parts.majority_prefixes = app.info.majority_prefixes.clone();
         parts.placement = app.info.placement.clone();
         parts.value_bytes_max = app.value_bytes_max;
         parts.on_corrupt_read = metrics.corrupt_read_counter();

@@ -274,7 +274,15 @@ impl BedSetup {
 pub fn info() -> Info {
     let (id, policies) = (NodeId::new("node1").unwrap(), Policies::default());
     let cluster = ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false));
-    Info { id, host_names: Vec::new(), version: "1.2.3", cluster, policies, placement: Placement::default() }
+    Info {
+        id,
+        host_names: Vec::new(),
+        version: "1.2.3",
+        cluster,
+        policies,
+        majority_prefixes: Default::default(),
+        placement: Placement::default(),
+    }
 }
 
 /// An API with the default limits.

@@ -10,7 +10,8 @@ use super::secrets;
 use super::values::{self, LogFormat, LogLevel};
 use crate::model::placement::ZONE;
 use crate::model::{
-    Address, ClusterLevel, ClusterRules, Labels, Mode, NextRules, NodeId, Placement, Policies,
+    Address, ClusterLevel, ClusterRules, Labels, MajorityPrefixes, Mode, NextRules, NodeId, Placement,
+    Policies,
 };
 use crate::node::Settings;
 use crate::node::rules::{StartRules, rules_for_start};
@@ -42,6 +43,7 @@ pub struct Config {
     pub(crate) metered: bool,
     pub(crate) memory: usize,
     pub(crate) cache_limits: Vec<(Vec<u8>, u64)>,
+    pub(crate) majority_prefixes: MajorityPrefixes,
     pub max_cluster_level: Option<ClusterLevel>,
     /// Whether data from below cluster level 10 is converted although other members were last known to run earlier releases.
     pub convert_old_cluster: bool,
@@ -196,6 +198,7 @@ impl Config {
             ready_wait_max: self.max_ready_wait,
             bootstrap_window: Duration::from_secs(self.bootstrap_max_age_hours.saturating_mul(3600)),
             policies: self.policies.clone(),
+            majority_prefixes: self.majority_prefixes.clone(),
             next_rules: self.next_rules.clone().map(Box::new),
             zone: self.labels.get(ZONE).cloned(),
             ..settings
@@ -280,6 +283,7 @@ impl ConfigDraft {
             metered: false,
             memory: 512 << 20,
             cache_limits: Vec::new(),
+            majority_prefixes: MajorityPrefixes::default(),
             max_cluster_level: None,
             convert_old_cluster: false,
             tokens_file: None,

@@ -9,7 +9,7 @@ use super::given::GivenValue;
 use super::values::{self, address, duration, duration_text, seconds_or_duration};
 use crate::model::placement::check_labels;
 use crate::model::placement_text;
-use crate::model::{NodeId, Placement, Policies};
+use crate::model::{MajorityPrefixes, NodeId, Placement, Policies};
 use crate::node::settings::CollisionRule;
 
 /// One key of the configuration.
@@ -203,6 +203,21 @@ pub const KEYS: &[ConfigKey] = &[
             let limits =
                 config.cache_limits.iter().filter_map(|limit| quoted(values::cache_limit_text(limit)));
             Some(format!("[{}]", Vec::from_iter(limits).join(", ")))
+        },
+    },
+    ConfigKey {
+        name: "majority_prefixes",
+        about: "Key prefixes, such as locks/, whose writes all need a majority, so that a lock has one holder; the same on all nodes",
+        list: true,
+        sets: &[],
+        set: |draft, given| {
+            let prefixes = given.each(values::prefix)?;
+            draft.config.majority_prefixes = MajorityPrefixes(prefixes.into());
+            Ok(())
+        },
+        show: |config| {
+            let prefixes = config.majority_prefixes.iter().filter_map(|it| quoted(values::prefix_text(it)));
+            Some(format!("[{}]", Vec::from_iter(prefixes).join(", ")))
         },
     },
     ConfigKey {

@@ -176,8 +176,17 @@ pub(super) fn cache_limit(text: &str) -> Result<(Vec<u8>, u64), String> {
     let (prefix, limit) = text
         .rsplit_once('=')
         .ok_or_else(|| format!("`{text}` must have the form PREFIX=SIZE, such as cache/=2GiB"))?;
-    let prefix = key::decode(prefix).map_err(|error| error.to_string())?;
-    Ok((prefix.strip_prefix(b"/").unwrap_or(&prefix).to_vec(), size(limit, 64 << 10)?))
+    Ok((self::prefix(prefix)?, size(limit, 64 << 10)?))
+}
+
+/// A prefix of keys. `/` stands for all keys.
+pub(super) fn prefix(text: &str) -> Result<Vec<u8>, String> {
+    let prefix = key::decode(text).map_err(|error| error.to_string())?;
+    Ok(prefix.strip_prefix(b"/").unwrap_or(&prefix).to_vec())
+}
+
+pub(super) fn prefix_text(prefix: &[u8]) -> String {
+    if prefix.is_empty() { "/".to_owned() } else { key::encode(prefix) }
 }
 
 pub(super) fn cache_limit_text((prefix, bytes): &(Vec<u8>, u64)) -> String {

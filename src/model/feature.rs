@@ -13,7 +13,7 @@ pub(crate) enum Feature {
     CheckedSectors,
     /// Messages have fields for the level, the state of a replica and a damaged row.
     MessageFields,
-    /// Writes that depend on a read run at a keeper.
+    /// Writes that depend on a read run at a keeper, and reserve their timestamp if they ask for a majority.
     KeptConditions,
 }
 

@@ -2,7 +2,17 @@
 
 use std::time::Duration;
 
+use crate::model::Ack;
 use crate::protocol::membership::Copies;
+
+/// The required acknowledgements of a write.
+pub(super) struct AckOptions {
+    pub ack: Ack,
+    pub timeout: Duration,
+}
+
+/// A write that waits for no other node.
+pub(super) const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO };
 
 /// The copies that a write waits for.
 pub(super) struct AckWait {

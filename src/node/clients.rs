@@ -20,7 +20,7 @@ use crate::protocol::replication::{acks, read_repair};
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
-use super::ack_wait::{AckWait, WriteBasis};
+use super::ack_wait::{AckOptions, AckWait, LOCAL, WriteBasis};
 use super::procedure::ProcedureRows;
 use super::sync::MajorityWrite;
 use super::{Level, Node, scan};
@@ -29,15 +29,6 @@ use super::{Level, Node, scan};
 /// a member is down. A process that would need one more origin refuses writes until that member returns or is
 /// removed.
 pub const ORIGINS_MAX: usize = 1 << 15;
-
-/// The required acknowledgements of a write.
-struct AckOptions {
-    ack: Ack,
-    timeout: Duration,
-}
-
-/// A write that waits for no other node.
-const LOCAL: AckOptions = AckOptions { ack: Ack::Local, timeout: Duration::ZERO };
 
 impl<S: Storage> Node<S> {
     pub(super) fn on_request(&mut self, id: RequestId, request: Request) -> Result<(), StorageError> {
@@ -293,6 +284,14 @@ impl<S: Storage> Node<S> {
         wanted: AckOptions,
     ) -> Result<(), StorageError> {
         let needed = self.copies(wanted.ack);
+        if let Some(refusal) = self.refuses_under_majority(&key, &change, false) {
+            self.cx.out.reply(id, Reply::Refused(refusal));
+            return Ok(());
+        }
+        if let Some((needed, timeout)) = self.reservation_for(&key, condition, &wanted) {
+            let (condition, ends_at) = (condition.clone(), self.cx.now.mono + timeout);
+            return self.begin_reserved_write(id, MajorityWrite { key, condition, change, needed, ends_at });
+        }
         let is_majority =
             wanted.ack != Ack::Local && usize::from(needed.nodes) * 2 > self.cx.membership.count();
         let is_majority_edit = is_majority && self.cx.replica.policy(&key).is_history();
@@ -330,13 +329,7 @@ impl<S: Storage> Node<S> {
         change: Change,
         AckWait { needed, timeout, basis }: AckWait,
     ) -> Result<(), StorageError> {
-        let growth = self.growth(&key, current, condition, &change)?;
-        let refusal = self.refuses(needed).or(self.refuses_growth(growth));
-        let admitted = match refusal.or(self.collection_refuses(&key, current, condition, &change)?) {
-            Some(refusal) => Err(refusal),
-            None => self.admit_write(&key, current, condition, change),
-        };
-        let change = match admitted {
+        let change = match self.check_write(&key, current, condition, change, needed)? {
             Ok(change) => change,
             Err(refusal) => {
                 self.cx.out.reply(id, Reply::Refused(refusal));
@@ -361,6 +354,23 @@ impl<S: Storage> Node<S> {
         }
         self.replication.push(entry);
         Ok(())
+    }
+
+    /// Returns the change, unless the state of this node or of the key forbids it.
+    pub(super) fn check_write(
+        &mut self,
+        key: &Key,
+        current: &Record,
+        condition: &Condition,
+        change: Change,
+        needed: Copies,
+    ) -> Result<Result<Change, Refusal>, StorageError> {
+        let growth = self.growth(key, current, condition, &change)?;
+        let refusal = self.refuses(needed).or(self.refuses_growth(growth));
+        Ok(match refusal.or(self.collection_refuses(key, current, condition, &change)?) {
+            Some(refusal) => Err(refusal),
+            None => self.admit_write(key, current, condition, change),
+        })
     }
 
     /// Returns the change, unless the key's value or its policy forbids it.

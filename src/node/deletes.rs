@@ -84,7 +84,10 @@ impl<S: Storage> Node<S> {
     pub(super) fn on_delete_message(&mut self, from: &NodeId, message: Message) -> Result<(), StorageError> {
         let (cx, handshakes, resync) = (&mut self.cx, &mut self.handshakes, &mut self.deletes.resync);
         match message {
-            Message::LeveledHandshake(handshake, level) => self.on_handshake(from, handshake, level)?,
+            Message::LeveledHandshake(handshake, marks) => {
+                self.inherit_reservations(&handshake, marks.reserved)?;
+                self.on_handshake(from, handshake, marks.level)?;
+            }
             Message::DotsRequest(request) => handshakes.on_dots_request(cx, from, &request),
             Message::Dots(dots) => handshakes.on_dots(cx, from, &dots),
             // The peer would adopt the whole GC cut with only a part of its evidence. It asks again.

@@ -192,7 +192,10 @@ impl Play {
         match message {
             Message::Handshake(told) => {
                 *message = tenth_level::lowered(
-                    Message::LeveledHandshake(told.clone(), self.level.number()),
+                    Message::LeveledHandshake(
+                        told.clone(),
+                        crate::protocol::wire::message::StoredMarks::of_level(self.level.number()),
+                    ),
                     self.level,
                 );
             }

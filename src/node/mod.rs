@@ -16,6 +16,7 @@ mod gossip;
 mod health;
 mod import;
 mod invariants;
+mod majority_keys;
 mod partition;
 mod peers;
 pub(crate) mod policy_check;

@@ -3,7 +3,9 @@
 use std::time::Duration;
 
 use super::buggify::Buggify;
-use crate::model::{Address, Bounds, ClusterLevel, Mode, NextRules, NodeId, Policies, ProtocolRange};
+use crate::model::{
+    Address, Bounds, ClusterLevel, MajorityPrefixes, Mode, NextRules, NodeId, Policies, ProtocolRange,
+};
 pub use crate::protocol::conflict::vote::CollisionRule;
 use crate::protocol::link::Linking;
 pub use crate::protocol::timing::Timing;
@@ -25,6 +27,8 @@ pub struct Settings {
     pub cluster_secret: Vec<u8>,
     /// The conflict policies by key prefix. All nodes of a cluster must have the same.
     pub policies: Policies,
+    /// The keys whose writes all need a majority.
+    pub majority_prefixes: MajorityPrefixes,
     /// Digest of the placement rules; 0 if every node holds every key. Nodes with different rules exchange no data.
     pub placement: u64,
     /// The rules of the configuration, while the node keeps its former ones.
@@ -89,6 +93,7 @@ impl Settings {
             mode: Mode::Normal,
             cluster_secret: Vec::new(),
             policies: Policies::default(),
+            majority_prefixes: MajorityPrefixes::default(),
             placement: 0,
             next_rules: None,
             zone: None,

@@ -126,7 +126,10 @@ impl<S: Storage> Node<S> {
         let record = self.recent_record(&step.key)?;
         let policy = self.cx.replica.policy(&step.key);
         let refusal = match change_of(step.action.clone()) {
-            Some(change) => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
+            Some(change) => match self.refuses_under_majority(&step.key, &change, true) {
+                None => self.collection_refuses(&step.key, &record, &step.condition.into(), &change)?,
+                refusal => refusal,
+            },
             None if step.action == StepAction::Read => {
                 self.collection_sight(&step.key, &record)?.refusal(NamedRefusal::WrongType)
             }

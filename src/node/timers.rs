@@ -86,7 +86,7 @@ impl<S: Storage> Node<S> {
     fn next_deadline(&self) -> Option<Instant> {
         let wakeups = [
             self.handshakes.next_wakeup(),
-            self.sync.reads().next_wakeup(),
+            self.sync.next_question(),
             self.gossip.quorum_join().next_wakeup(&self.cx.membership),
             self.gossip.handoff().next_wakeup(),
             self.deletes.resync().next_wakeup(),

@@ -12,6 +12,7 @@ mod news;
 mod parts;
 mod quarantine;
 pub(crate) mod recalls;
+pub(crate) mod reservations;
 mod retired;
 mod seen;
 mod unshared;
@@ -80,6 +81,8 @@ pub(crate) struct WriteLinks {
     pub after: Vec<(PartitionId, Dot)>,
     /// Whether the node has just read the history from a majority.
     pub is_majority_edit: bool,
+    /// The timestamp that a majority has reserved for it.
+    pub reserved: Option<Stamp>,
 }
 
 /// The result of merging an entry from another node.
@@ -142,6 +145,7 @@ pub struct Replica {
     /// Whether a merge has shown that the base of a fork is not here, or has brought one back.
     pub(crate) has_fork_base_changed: bool,
     pub(crate) decisions: Decisions,
+    pub(crate) reservations: reservations::Reservations,
     /// Whether these include strings that begin or end, because they hide collections.
     pub(crate) reports_strings: bool,
 }
@@ -210,6 +214,7 @@ impl Replica {
             late_delete_at: None,
             has_fork_base_changed: false,
             decisions: Decisions::default(),
+            reservations: reservations::Reservations::load(store)?,
             reports_strings: false,
         })
     }
@@ -284,7 +289,7 @@ impl Replica {
         store: &mut impl Storage,
         rng: &mut impl Rng,
         write: ClientWrite<'_>,
-        WriteLinks { after, is_majority_edit }: WriteLinks,
+        WriteLinks { after, is_majority_edit, reserved }: WriteLinks,
     ) -> Result<Entry, StorageError> {
         let ClientWrite { key, current, change, saw, author_joined } = write;
         let current = self.saved(store, &key, current)?;
@@ -306,7 +311,7 @@ impl Replica {
             floor = floor.max(rows::gc_watermark(store, rows::chunk(&key))?);
         }
         let known = if let Saw::Token(token) = saw { token.stamp } else { Stamp::default() };
-        let stamp = kept.unwrap_or_else(|| self.clock.issue_after(now, known, floor));
+        let stamp = kept.or(reserved).unwrap_or_else(|| self.clock.issue_after(now, known, floor));
         let dot = self.next_dot(rng);
         let policy = self.policy(&key);
         if self.damage.damaged.contains_key(&key)
@@ -331,7 +336,7 @@ impl Replica {
             return self.replace_row(store, Entry { key, version }, replaced);
         }
         let kind = change.kind();
-        let written_at = WallTime(self.clock.read_millis(now));
+        let written_at = self.time_of_write(now, reserved);
         let mut version = change.into_version(written_at, stamp, dot, author_joined);
         if !after.is_empty() {
             version.causality = Causality::After(after);
@@ -363,6 +368,16 @@ impl Replica {
             return Ok(Entry { key, version });
         }
         self.replace_row(store, Entry { key, version }, replaced)
+    }
+
+    /// The time from which the time to live of a write counts.
+    pub(crate) fn time_of_write(&self, now: Now, reserved: Option<Stamp>) -> WallTime {
+        WallTime(self.clock.read_millis(now).min(reserved.map_or(u64::MAX, |stamp| stamp.millis)))
+    }
+
+    /// Takes a timestamp that exceeds `floor`, for a write that comes later.
+    pub(crate) fn issue_stamp(&mut self, now: Now, floor: Stamp) -> Stamp {
+        self.clock.issue_after(now, Stamp::default(), floor)
     }
 
     /// Replaces all versions of a key by a new one of this node.

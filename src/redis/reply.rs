@@ -224,13 +224,17 @@ impl From<StoreError> for ReplyError {
             Cause::Refused(
                 Refusal::Mode(Mode::Syncing) | Refusal::NotServing(_) | Refusal::Unserved { .. },
             ) => "LOADING",
-            Cause::Refused(Refusal::Mode(Mode::Draining) | Refusal::Silent(_))
+            Cause::Refused(
+                Refusal::Mode(Mode::Draining) | Refusal::Silent(_) | Refusal::AckTimeout { .. },
+            )
             | Cause::Stopped
             | Cause::Timeout => BROKEN,
             Cause::Unauthorized => "NOAUTH",
             Cause::Forbidden => "NOPERM",
             Cause::Refused(Refusal::DiskFull) => "MISCONF",
-            Cause::Busy(_) | Cause::Refused(Refusal::TooManyPending { .. }) => "TRYAGAIN",
+            Cause::Busy(_) | Cause::Refused(Refusal::TooManyPending { .. } | Refusal::ReadTimeout { .. }) => {
+                "TRYAGAIN"
+            }
             _ => "ERR",
         };
         ReplyError(format!("{kind} {error}"))

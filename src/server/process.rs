@@ -298,6 +298,7 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
         version: env!("CARGO_PKG_VERSION"),
         cluster,
         policies: config.policies.clone(),
+        majority_prefixes: config.majority_prefixes.clone(),
         placement: config.placement.clone(),
     }
 }

@@ -25,6 +25,7 @@ mod quarantine;
 #[doc(hidden)]
 pub mod rebuilt;
 mod recent_places;
+pub(crate) mod reserved;
 mod sets;
 mod shelf;
 mod stamp;

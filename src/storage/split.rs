@@ -173,6 +173,7 @@ fn copy(
         }
         rows::put_unshared_origins(&mut batch, &rows::unshared_origins(&from)?);
         rows::late::inherit(&from, &mut batch)?;
+        rows::reserved::load(&from)?.into_iter().for_each(|ceiling| rows::reserved::put(&mut batch, ceiling));
         rows::rebuilt::inherit(&from, &mut batch)?;
         rows::ChangeLog::load(&from)?.put_end(&mut batch);
         store.apply(placed(*target, batch))?;

@@ -53,7 +53,7 @@ impl Store {
 
     /// Carries out the conditional write of another node's client. It waits for no hold, or two nodes could wait for each other.
     pub(super) async fn write_for_peer(&self, request: &Request) -> Result<Option<Reply>, StoreError> {
-        if !request.is_conditional() {
+        if !self.goes_to_keeper(request) {
             return Err(StoreError::new(Cause::Argument, "a keeper takes only writes with a condition"));
         }
         self.check_limits(request)?;

@@ -12,7 +12,7 @@ use super::state::Store;
 use crate::driver::PendingReply;
 use crate::model::keeper::KeeperRole;
 use crate::model::key_scope::KeyScope;
-use crate::model::{Reply, Request};
+use crate::model::{Key, Reply, Request};
 
 /// The write of a client, on its way to this node.
 pub(crate) struct PendingWrite {
@@ -24,7 +24,7 @@ pub(crate) struct PendingWrite {
 impl Store {
     /// Like [`Store::start`], for a write that may have a client's condition. Later writes can overtake it if it has one.
     pub(crate) async fn start_write(&self, request: Request) -> Result<PendingWrite, StoreError> {
-        if !request.is_conditional() {
+        if !self.goes_to_keeper(&request) {
             return Ok(PendingWrite { reply: self.start(request).await?, conditional: None });
         }
         self.check_limits(&request)?;
@@ -51,9 +51,32 @@ impl Store {
         request: Request,
         timeout: Duration,
     ) -> Result<Reply, StoreError> {
-        if !request.is_conditional() {
-            return self.replace(request, timeout).await;
+        if self.goes_to_keeper(&request) {
+            self.write_through_keeper(request, timeout).await
+        } else {
+            self.replace(request, timeout).await
         }
+    }
+
+    /// Writes that need a majority go there, too. Those of several nodes would overtake each other.
+    pub(super) fn goes_to_keeper(&self, request: &Request) -> bool {
+        request.is_conditional() || self.needs_majority(request)
+    }
+
+    /// Whether this is a write of one key under `majority_prefixes`.
+    pub(super) fn needs_majority(&self, request: &Request) -> bool {
+        request.key().is_some_and(|key| self.has_majority_prefix(key)) && request.is_write()
+    }
+
+    pub(crate) fn has_majority_prefix(&self, key: &Key) -> bool {
+        self.0.majority_prefixes.covers(key)
+    }
+
+    pub(super) async fn write_through_keeper(
+        &self,
+        request: Request,
+        timeout: Duration,
+    ) -> Result<Reply, StoreError> {
         let permit = self.reserve(1).await;
         let pending = self.start_write(request).await?;
         // A write that is away must not use up the quota of the calls that this node serves.

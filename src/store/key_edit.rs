@@ -102,6 +102,13 @@ impl KeyEdit {
         self.has_new_deadline = true;
     }
 
+    /// Makes it a single action. Only a new deadline alone stays as it is, because the bytes of the value may be unread.
+    pub fn join(&mut self) {
+        if !self.is_only_deadline() {
+            *self = self.value.take().map_or_else(KeyEdit::delete, KeyEdit::put);
+        }
+    }
+
     pub fn deadline(&self) -> Option<WallTime> {
         self.value.as_ref()?.deadline
     }

@@ -51,12 +51,12 @@ impl Mutation {
         Mutation::new(key, StepAction::Check)
     }
 
-    /// Requires that the key has no value on the node. It replaces an earlier condition.
+    /// Requires that the key has no value. It replaces an earlier condition.
     pub fn if_absent(self) -> Mutation {
         self.with_condition(StepCondition::Absent)
     }
 
-    /// Requires that the key has this tag on the node. It replaces an earlier condition.
+    /// Requires that the key has this tag. It replaces an earlier condition.
     pub fn if_tag(self, tag: Tag) -> Mutation {
         self.with_condition(StepCondition::Matches(tag.0))
     }
@@ -77,7 +77,7 @@ impl Mutation {
     }
 
     /// Waits up to five seconds until a majority of the key's nodes has stored a put or a delete. It must be the only
-    /// mutation of its call.
+    /// mutation of its call. A condition then has one winner during failures, too, and a side without a majority stores nothing.
     pub fn on_majority(self) -> Mutation {
         Mutation { on_majority: true, ..self }
     }

@@ -22,7 +22,8 @@ use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
 use crate::model::key_scope::KeyScope;
 use crate::model::{
-    Instant, Key, LinkStatus, PartitionId, Placement, Policies, Policy, Reply, Request, Version, WallTime,
+    Instant, Key, LinkStatus, MajorityPrefixes, PartitionId, Placement, Policies, Policy, Reply, Request,
+    Version, WallTime,
 };
 use crate::storage::{Read, StorageError, rows};
 
@@ -65,6 +66,8 @@ pub struct StoreParts {
     pub notifier: DurableNotifier,
     /// Conflict policies by key prefix.
     pub policies: Policies,
+    /// The keys whose writes all need a majority.
+    pub majority_prefixes: MajorityPrefixes,
     /// Placement rules, which assign keys to nodes.
     pub placement: Placement,
     /// Largest value in bytes; at most [`Version::VALUE_BYTES_MAX`].
@@ -84,6 +87,7 @@ pub(super) struct StoreState {
     pub tasks: Arc<dyn Tasks>,
     pub notifier: DurableNotifier,
     pub policies: Policies,
+    pub majority_prefixes: MajorityPrefixes,
     pub placement: Placement,
     pub value_bytes_max: usize,
     pub on_corrupt_read: Box<dyn Fn() + Send + Sync>,
@@ -134,6 +138,7 @@ impl StoreParts {
             tasks,
             notifier: DurableNotifier::default(),
             policies: Policies::default(),
+            majority_prefixes: MajorityPrefixes::default(),
             placement: Placement::default(),
             value_bytes_max: Version::VALUE_BYTES_MAX,
             on_corrupt_read: Box::new(|| {}),
@@ -152,6 +157,7 @@ impl StoreParts {
             tasks: self.tasks,
             notifier: self.notifier,
             policies: self.policies,
+            majority_prefixes: self.majority_prefixes,
             placement: self.placement,
             value_bytes_max: self.value_bytes_max,
             on_corrupt_read: self.on_corrupt_read,

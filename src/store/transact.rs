@@ -51,6 +51,8 @@ struct WorkState<T> {
     fetched: FetchedKeys,
     /// The last run; `None` if the node has skipped it.
     ended: Option<(T, TransactionEnd)>,
+    /// The key under `majority_prefixes` that it has written.
+    majority_key: Option<Key>,
 }
 
 impl Store {
@@ -128,7 +130,7 @@ impl Store {
         bytes: usize,
         code: impl Fn(&mut KeyTransaction<'_>) -> T + Send + Sync + 'static,
     ) -> PendingTransaction<T> {
-        let state = Mutex::new(WorkState { fetched: FetchedKeys::new(), ended: None });
+        let state = Mutex::new(WorkState { fetched: FetchedKeys::new(), ended: None, majority_key: None });
         let work = Arc::new(TransactionWork { code: Box::new(code), bytes, state });
         PendingTransaction { reply: self.send_work(&work, order.clone()), work }
     }
@@ -159,9 +161,9 @@ impl Store {
         let mut turn = None;
         for _ in 0..ATTEMPTS_MAX {
             let answer = self.finish_steps(reply?).await;
-            let (ended, mut fetched) = {
+            let (ended, mut fetched, majority_key) = {
                 let mut state = work.state();
-                (state.ended.take(), std::mem::take(&mut state.fetched))
+                (state.ended.take(), std::mem::take(&mut state.fetched), state.majority_key.take())
             };
             let keys = match (ended, answer) {
                 (_, Err(error)) if !error.is_condition_failed() => return Err(error),
@@ -174,7 +176,7 @@ impl Store {
                 (Some((_, TransactionEnd::Missing(keys))), _) => keys,
                 (None, _) => Default::default(),
             };
-            if let (None, Some(key)) = (&turn, keys.first()) {
+            if let (None, Some(key)) = (&turn, keys.first().or(majority_key.as_ref())) {
                 // Clients of this node take turns at a busy key, so that they do not make each other fail.
                 turn = Some(self.key_turn(key).await);
             }
@@ -213,10 +215,13 @@ impl Store {
             // Steps on several keys may be forwarded, and find other values there.
             let may_conflict = store.is_partitioned()
                 && matches!(&request, Some(Request::Atomic { steps }) if steps.iter().any(|step| step.key != steps[0].key));
+            let majority_key =
+                request.as_ref().filter(|it| store.needs_majority(it)).and_then(Request::key).cloned();
             let halts = may_conflict
+                || majority_key.is_some()
                 || matches!(end, TransactionEnd::Missing(_))
                 || matches!(&end, TransactionEnd::Failed(error) if error.is_put_off());
-            *work.state() = WorkState { fetched, ended: Some((result, end)) };
+            *work.state() = WorkState { fetched, ended: Some((result, end)), majority_key };
             order.0.store(halts, Ordering::Release);
             request
         };

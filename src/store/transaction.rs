@@ -6,6 +6,7 @@
 mod counts;
 mod elements;
 mod evict;
+mod majority;
 mod owners;
 mod partial;
 mod place;
@@ -614,7 +615,9 @@ impl<'a> KeyTransaction<'a> {
             }
         };
         let record = if record.is_some() { record } else { self.partial_record(key)? };
-        Ok(record.map(|record| self.row_of(key, record)))
+        let row = record.map(|record| self.row_of(key, record));
+        row.iter().try_for_each(|row| self.note_majority_read(row))?;
+        Ok(row)
     }
 
     /// The value that this node has for a key which was fetched as absent. A value with a deadline stays in doubt while the node
@@ -716,6 +719,7 @@ impl<'a> KeyTransaction<'a> {
         if self.edits.is_empty() {
             return Ok(None);
         }
+        self.prepare_majority_write()?;
         let (edits, mut conditions) = (std::mem::take(&mut self.edits), std::mem::take(&mut self.conditions));
         let mut edits = Vec::from_iter(edits);
         let needs_clock = self.has_exact_deadlines && self.store.is_partitioned();

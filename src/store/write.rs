@@ -23,6 +23,9 @@ impl Store {
 
     /// Carries out a write within the quota. `timeout` is its time for confirmations.
     pub(crate) async fn write(&self, request: Request, timeout: Duration) -> Result<Reply, StoreError> {
+        if self.needs_majority(&request) {
+            return Box::pin(self.write_through_keeper(request, timeout)).await;
+        }
         let _permit = self.reserve(1).await;
         self.finish(self.start(request).await?, timeout).await
     }

@@ -40,6 +40,7 @@ impl TestMachine {
         let mut parts =
             StoreParts::new(mailbox, SharedReader::new(engine.reader()), Arc::new(executor.clone()), tasks);
         parts.policies = self.settings.policies.clone();
+        parts.majority_prefixes = self.settings.majority_prefixes.clone();
         parts.placement = self.config.placement.clone();
         let socket = links.connect(executor, node, self.settings.id.clone(), self.settings.address.clone());
         let process =

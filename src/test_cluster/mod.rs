@@ -57,7 +57,7 @@ pub struct TestCluster {
 
 impl TestCluster {
     /// Starts a cluster of this many nodes, and lets it [settle](TestCluster::settle). All nodes take their policies,
-    /// placement rules, cache limits and intervals from `config`. They ignore its names, addresses, ports and files.
+    /// placement rules, majority prefixes, cache limits and intervals from `config`. They ignore its names, addresses, ports and files.
     pub fn new(seed: u64, nodes: usize, config: &Config) -> TestCluster {
         TestCluster::with_settings(seed, nodes, config.settings(), config)
     }
@@ -224,6 +224,8 @@ impl fmt::Debug for TestCluster {
 mod behaviour_tests;
 #[cfg(test)]
 mod cache_tests;
+#[cfg(test)]
+mod condition_tests;
 #[cfg(test)]
 mod fault_tests;
 #[cfg(test)]

@@ -18,8 +18,8 @@ use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
     CheckupNote, CheckupQuestion, Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest, Gossip,
     Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest,
-    Refuse, Repair, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd, StepPart, SyncEqual, SyncOpen,
-    VoteReply, VoteRequest,
+    Refuse, Repair, ReservationState, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd, StepPart,
+    SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
 use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, HeldVersion, Renewal, ResyncVerdict, RetiredRanges, VoteCount,
@@ -355,6 +355,14 @@ fn other_message() -> impl Strategy<Value = Message> {
             if is_copy { Message::ReadReply(reply) } else { Message::NoCopyReply(reply) }
         }),
         entries().prop_map(|entries| Message::Repair(Repair { entries })),
+        (0_u64..3, key(), stamp(), entries(), 0..4).prop_map(
+            |(poll, key, stamp, entries, kind)| match kind {
+                0 => Message::Reserve(ReadRequest { poll, key }, stamp),
+                1 => Message::ReservedWrite(Repair { entries }, poll),
+                2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
+                _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
+            }
+        ),
         (0_u64..3, 0_u32..2, 0_u16..3, dot_set()).prop_map(|(request, answer, part, ranges)| {
             Message::RetiredRanges(RetiredRanges {
                 part: StepPart { request, answer, part, entries: Vec::new() },

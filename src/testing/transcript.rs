@@ -301,7 +301,10 @@ impl Play {
             question: 0,
             owners: 0,
         };
-        Message::LeveledHandshake(told, self.settings.level_max.number())
+        Message::LeveledHandshake(
+            told,
+            crate::protocol::wire::message::StoredMarks::of_level(self.settings.level_max.number()),
+        )
     }
 
     fn message(&mut self, peer: &str, said: &str) -> Message {
@@ -470,6 +473,9 @@ impl Play {
             Message::SyncEqual(_) => "sync-same".into(),
             Message::Sync(sync) => format!("sync-message {}", self.origins.show_entries(&sync.entries)),
             Message::ReadRequest(_) => "read-ask".into(),
+            Message::Reserve(..) => "reserve".into(),
+            Message::ReservedWrite(..) => "reserved-write".into(),
+            Message::ReservationReply(_, state) => format!("reservation {state:?}"),
             Message::ReadReply(ReadReply { entries, .. })
             | Message::NoCopyReply(ReadReply { entries, .. }) => {
                 format!("read-tell {}", self.origins.show_entries(&entries))

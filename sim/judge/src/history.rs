@@ -39,6 +39,8 @@ pub struct Settings {
     pub has_old_deletes: bool,
     /// Whether all nodes are near each other, and of a release that runs conditions at a keeper.
     pub share_a_keeper: bool,
+    /// The prefixes whose writes all need a majority, on all nodes.
+    pub majority_prefixes: Vec<Bytes>,
     /// The time in which two nodes are in step again after a start, a cut or a disturbance.
     pub recovery_time: Duration,
     /// The time in which a write then reaches the other node.
@@ -312,4 +314,10 @@ pub enum NewDisk {
     Backup,
     /// A copy of the disk of this node.
     CloneOf(usize),
+}
+
+impl Settings {
+    pub(crate) fn needs_majority(&self, key: &[u8]) -> bool {
+        self.majority_prefixes.iter().any(|prefix| key.starts_with(prefix))
+    }
 }

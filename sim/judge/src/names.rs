@@ -34,6 +34,7 @@ names! {
         MajorityRead = "majority-read",
         ConfirmedEdit = "confirmed-edit",
         OneWinner = "one-winner",
+        OneSuccessor = "one-successor",
         UniqueNumbers = "unique-numbers",
         WrongClock = "wrong-clock",
         OnlyWritten = "only-written",

@@ -32,6 +32,7 @@ impl Keys {
             for writes in facts.writes_mut() {
                 writes.sort_by_key(|write| (write.at.began, write.at.operation, write.at.step));
                 for write in writes {
+                    write.at.is_routed |= cluster.settings.needs_majority(key);
                     bound(write, cluster, placed_since);
                 }
             }

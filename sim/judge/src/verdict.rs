@@ -72,9 +72,8 @@ pub fn judge(history: &History) -> Verdict {
         let unknown_since = keys.unknown_since.into_iter().chain(facts.unknown_since).min();
         let until = unknown_since.unwrap_or(NEVER);
         verdict.judge_key(&subject, until);
-        verdict
-            .violations
-            .extend(subject.judge_winners(until).into_iter().chain(subject.judge_numbers(until)));
+        let of_winners = [Subject::judge_winners, Subject::judge_successors, Subject::judge_numbers];
+        verdict.violations.extend(of_winners.iter().filter_map(|judge| judge(&subject, until)));
     }
     verdict.violations.extend(history.operations.iter().filter_map(|it| copies::judge(&cluster, it)));
     verdict.judge_space(history, &cluster, &keys);

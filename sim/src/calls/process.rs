@@ -51,6 +51,7 @@ impl StoreProcess {
         let runtime = Arc::new(RoundRuntime::default());
         let mut parts = StoreParts::new(mailbox, reader.clone(), runtime.clone(), runtime.clone());
         (parts.policies, parts.placement) = (config.policies.clone(), config.placement.clone());
+        parts.majority_prefixes = config.settings().majority_prefixes;
         let (notifier, store) = (parts.notifier.clone(), parts.into_store());
         let services = NodeServices::start(store.clone(), config, seed);
         StoreProcess { store, services, reader, notifier, runtime, envelopes, tasks: Vec::new() }

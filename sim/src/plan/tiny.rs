@@ -73,6 +73,8 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         TinyStory::majority_episode(seed, nodes.len()).filter(|_| commands.is_none() && !is_contest);
     let has_cache = majority.is_some_and(|episode| episode.has_cache);
     config.extend(has_cache.then_some(", cache_limits: [page/=64KiB]"));
+    let has_locks = commands.is_none() && !is_contest && races::need_majorities(seed);
+    config.extend(has_locks.then_some(", majority_prefixes: [locks/]"));
     let head = format!(
         "about: Tiny run of seed {seed}.\nseed: {seed}\ncluster: {{ nodes: {}, config: {{ {config} }} }}\n\
          network: {{ delay: {} }}\nclocks: {{ granularity: {} }}\ntimeline:\n",
@@ -103,7 +105,7 @@ pub(super) fn story(seed: u64, commands: Option<CommandDraw>) -> Scenario {
         return run;
     }
     if story.commands.is_none() && races::are_drawn(seed) {
-        story.races();
+        story.races(has_locks);
         return story.into_run();
     }
     if story.rng.chance(if partitions > 0 { 20 } else { 3 }) {

@@ -39,6 +39,7 @@ impl Sightings {
                     ("reply to a read", &reply.entries)
                 }
                 Message::Repair(repair) => ("repair after a read", &repair.entries),
+                Message::ReservedWrite(write, _) => ("write for a majority", &write.entries),
                 Message::Sync(sync) => ("sync session", &sync.entries),
                 _ => continue,
             };

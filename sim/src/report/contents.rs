@@ -12,9 +12,12 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Step(StepPart { entries, .. })
         | Message::ReadReply(ReadReply { entries, .. })
         | Message::NoCopyReply(ReadReply { entries, .. })
+        | Message::ReservedWrite(Repair { entries }, _)
         | Message::Repair(Repair { entries }) => entries.iter().map(|entry| &entry.key).collect(),
         Message::Sync(message) => message.entries.iter().map(|entry| &entry.key).collect(),
-        Message::VoteRequest(VoteRequest { key, .. }) | Message::ReadRequest(ReadRequest { key, .. }) => {
+        Message::VoteRequest(VoteRequest { key, .. })
+        | Message::ReadRequest(ReadRequest { key, .. })
+        | Message::Reserve(ReadRequest { key, .. }, _) => {
             vec![key]
         }
         Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => keys(data),
@@ -52,6 +55,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::RankedOffer(..)
         | Message::Call(_)
         | Message::Claim(_)
+        | Message::ReservationReply(..)
         | Message::Checkup(_)
         | Message::Handshake(_)
         | Message::LeveledHandshake(_, _)

@@ -189,6 +189,7 @@ pub const FIELDS: &[Field] = &[
         "none",
         "sizes of prefixes, beyond which keys with a deadline are evicted",
     ),
+    field("config", "majority_prefixes", "[locks/]", "none", "prefixes whose writes all need a majority"),
     field(
         "config",
         "memory",

@@ -15,12 +15,13 @@ pub(crate) const PORT: u16 = 7000;
 pub(crate) const POLICIES: &str = "policies";
 
 /// The keys of a node's configuration that a scenario passes on as text.
-pub(crate) const NAMED_KEYS: [&str; 16] = [
+pub(crate) const NAMED_KEYS: [&str; 17] = [
     "advertise_address",
     POLICIES,
     "rules_wait",
     "seed_nodes",
     "cache_limits",
+    "majority_prefixes",
     "memory",
     "read_only",
     "max_cluster_level",

@@ -91,6 +91,7 @@ pub(super) fn adopt(settings: &mut Settings, config: &Config, key: &str) {
         "read_only" => settings.mode = given.mode,
         "max_cluster_level" => settings.level_max = given.level_max,
         "max_ready_wait" => settings.ready_wait_max = given.ready_wait_max,
+        "majority_prefixes" => settings.majority_prefixes = given.majority_prefixes,
         "throttle_delay_ms" => {
             settings.timing.throttle_delay = given.timing.throttle_delay;
             settings.timing.throttles_every_copy = true;

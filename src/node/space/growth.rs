@@ -78,7 +78,7 @@ impl<S: Storage> Node<S> {
             Message::Push(push) => (true, &mut push.entries),
             Message::Step(step) => (true, &mut step.entries),
             Message::ReadReply(reply) | Message::NoCopyReply(reply) => (false, &mut reply.entries),
-            Message::Repair(repair) => (false, &mut repair.entries),
+            Message::Repair(repair) | Message::ReservedWrite(repair, _) => (false, &mut repair.entries),
             Message::SyncOpen(_) | Message::Sync(_) => return Ok(None),
             _ => return Ok(Some(message)),
         };

@@ -15,7 +15,7 @@ use crate::storage::{Storage, StorageError};
 /// The writes that wait for their reads. Each has an open question, so the limit of those holds.
 pub(super) type MajorityWrites = BTreeMap<RequestId, MajorityWrite>;
 
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(in crate::node) struct MajorityWrite {
     pub key: Key,
     pub condition: Condition,

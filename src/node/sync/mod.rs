@@ -7,10 +7,12 @@ mod last_comparison;
 mod majority_writes;
 mod reads;
 mod rebuilt;
+mod reserved_writes;
+mod reserving;
 
 use bytes::Bytes;
 
-use crate::model::{DotSet, Key, NodeId, Now, RequestId, Timing};
+use crate::model::{DotSet, Instant, Key, NodeId, Now, RequestId, Timing};
 use crate::node::buggify::RareBehavior;
 use crate::node::follow_up::Touched;
 use crate::node::timers::NodeTimer;
@@ -37,6 +39,7 @@ pub(super) struct SyncPart {
     sessions: Sessions,
     reads: Reads,
     majority_writes: majority_writes::MajorityWrites,
+    reserved_writes: reserved_writes::ReservedWrites,
     gate: gate::Gate,
     searches: damage::Searches,
     bases: fork_bases::BaseSearch,
@@ -56,6 +59,7 @@ impl SyncPart {
             sessions,
             reads,
             majority_writes,
+            reserved_writes: reserved_writes::ReservedWrites::default(),
             gate,
             searches,
             bases: fork_bases::BaseSearch::default(),
@@ -71,6 +75,11 @@ impl SyncPart {
 
     pub fn reads(&self) -> &Reads {
         &self.reads
+    }
+
+    /// The time at which a question for a row, or a write that waits for one, needs its next step.
+    pub fn next_question(&self) -> Option<Instant> {
+        self.reads.next_wakeup().into_iter().chain(self.reserved_writes.next_wakeup()).min()
     }
 
     /// The handshake with a peer has ended, and a new one may be open.
@@ -115,6 +124,9 @@ impl<S: Storage> Node<S> {
             Message::ReadReply(reply) => self.on_read_reply(from, quorum, told, &reply, true)?,
             Message::NoCopyReply(reply) => self.on_read_reply(from, quorum, told, &reply, false)?,
             Message::Repair(repair) => drop(peer_rows::take(cx, RowRoute::Read, &repair.entries)?),
+            Message::Reserve(request, stamp) => self.on_reserve(from, request, stamp)?,
+            Message::ReservedWrite(write, poll) => self.on_reserved_write(from, &write.entries, poll)?,
+            Message::ReservationReply(poll, state) => self.on_reservation_reply(from, quorum, poll, state)?,
             _ => unreachable!("the table of kinds gives other messages to other parts"),
         }
         Ok(())
@@ -144,7 +156,8 @@ impl<S: Storage> Node<S> {
         if std::mem::take(&mut self.sync.sessions.has_found_garbage) {
             self.deletes.hurry(now);
         }
-        if is_due(self.sync.reads.next_wakeup(), now) {
+        if is_due(self.sync.next_question(), now) {
+            self.tick_reserved_writes()?;
             self.end_overdue_majority_reads()?;
             self.sync.reads.on_tick(&mut self.cx);
         }

@@ -26,8 +26,7 @@ impl<S: Storage> Node<S> {
     pub(super) fn ask_for_row(&mut self, id: RequestId, key: Key, needed: Copies, ends_at: Instant) -> bool {
         let asked = needed.nodes;
         let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
-        let peers: Vec<NodeId> =
-            self.cx.membership.reachable().into_iter().filter(|peer| self.handshakes.is_open(peer)).collect();
+        let peers = self.open_peers();
         if asked > members && !needed.is_majority {
             self.cx.out.reply(id, Reply::Refused(Refusal::AckAboveMembers { asked, members }));
         } else if !self.sync.reads.has_space() {
@@ -38,6 +37,11 @@ impl<S: Storage> Node<S> {
             return true;
         }
         false
+    }
+
+    /// The peers that can answer a question now.
+    pub(super) fn open_peers(&self) -> Vec<NodeId> {
+        self.cx.membership.reachable().into_iter().filter(|peer| self.handshakes.is_open(peer)).collect()
     }
 
     pub(super) fn on_read_request(
@@ -90,6 +94,7 @@ impl<S: Storage> Node<S> {
             && let Some(id) =
                 self.sync.reads.on_read_reply(&mut self.cx, from, quorum, reply, &entries_of(&key, &record))
             && !self.end_majority_read(id, WriteBasis::Majority)?
+            && !self.on_reserved(&key, id)?
         {
             self.cx.out.reply(id, self.read(&key, &record));
         }

@@ -59,6 +59,53 @@ pub(crate) fn rewrite(policy: Policy, key: KeyState<'_>, lifetime: Lifetime) -> 
     Some(Change::Value { value: old.value, content_type: old.content_type, ttl })
 }
 
+/// Turns an admitted increment or change of a deadline under `lww` into a write of its result, whose life counts from `written_at`.
+/// A cell would merge with writes that no majority has ordered.
+pub(crate) fn as_whole_value(
+    key: KeyState<'_>,
+    change: Change,
+    written_at: WallTime,
+) -> Result<Change, Refusal> {
+    let (Change::Add { lifetime, .. } | Change::AddDecimal { lifetime, .. } | Change::Expire(lifetime)) =
+        change
+    else {
+        return Ok(change);
+    };
+    if change.drops(key.versions) {
+        return Ok(Change::Tombstone);
+    }
+    let old = view::values(Policy::Lww, key.versions, key.millis).pop();
+    let sum = change.sum(old.as_ref().map(|old| &old.value[..])).transpose()?;
+    let ttl = match lifetime {
+        Lifetime::Forever => None,
+        Lifetime::For(time) => Some(time),
+        Lifetime::Keep => {
+            let deadline = old.as_ref().and_then(|old| old.expires_at);
+            deadline.map(|deadline| Duration::from_millis(deadline.0.saturating_sub(written_at.0)))
+        }
+    };
+    match (sum, old) {
+        (Some(sum), _) => Ok(Change::Value {
+            value: sum.to_string().into(),
+            content_type: counter::MEDIA_TYPE.to_owned(),
+            ttl,
+        }),
+        (None, Some(old)) => Ok(Change::Value { value: old.value, content_type: old.content_type, ttl }),
+        (None, None) => Err(Refusal::Condition { found: None }),
+    }
+}
+
+/// Refuses a write that needs a later timestamp than this one, if there is none.
+pub(crate) fn refuse_after(stamp: Stamp) -> Option<Refusal> {
+    let text = "the key has the last valid timestamp, so no write can follow it";
+    (stamp.next().millis > Stamp::MILLIS_MAX).then(|| Refusal::Policy(text.into()))
+}
+
+/// Whether a write under this policy can reserve its timestamp. Only `lww` lets the later timestamp decide alone.
+pub(crate) fn can_reserve(policy: Policy) -> bool {
+    policy == Policy::Lww
+}
+
 /// The reason to refuse a write that needs no cell, if there is one.
 fn refuse_plain(
     policy: Policy,
@@ -66,10 +113,8 @@ fn refuse_plain(
     condition: &Condition,
     change: &Change,
 ) -> Option<Refusal> {
-    if key.versions.iter().any(|version| version.stamp.next().millis > Stamp::MILLIS_MAX) {
-        return Some(Refusal::Policy(
-            "the key has the last valid timestamp, so no write can follow it".into(),
-        ));
+    if let Some(refusal) = key.versions.iter().find_map(|version| refuse_after(version.stamp)) {
+        return Some(refusal);
     }
     match policy {
         Policy::Lww => refuse_condition(policy, key, condition).or_else(|| refuse_partial(policy, change)),

@@ -34,7 +34,7 @@ use crate::protocol::gc::dot_digest::{DotAssembly, DotDigest, DotSetKind, RANGES
 use crate::protocol::outbox::{Level, Outbox};
 use crate::protocol::replica::Replica;
 use crate::protocol::timing::Timing;
-use crate::protocol::wire::message::{Dots, DotsRequest, Handshake, Message};
+use crate::protocol::wire::message::{Dots, DotsRequest, Handshake, Message, StoredMarks};
 use crate::storage::Storage;
 use crate::storage::rows::progress::PeerProgress;
 
@@ -531,7 +531,8 @@ impl Handshakes {
             question,
             owners: self.owners,
         };
-        cx.out.send(peer, Message::LeveledHandshake(told, cx.out.level.number()));
+        let marks = StoredMarks { level: cx.out.level.number(), reserved: cx.replica.reservations.latest() };
+        cx.out.send(peer, Message::LeveledHandshake(told, marks));
         let handshake = self.by_peer.entry(peer.clone()).or_default();
         handshake.told = Some(cx.now.mono);
         if handshake.number.is_none() {

@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId, Stamp};
 use crate::protocol::context::Context;
 use crate::protocol::membership::Copies;
 use crate::protocol::outbox::Outbox;
@@ -21,7 +21,7 @@ use crate::storage::Storage;
 /// Maximum number of open questions for rows. Searches have a limit of their own.
 pub const READS_MAX: usize = 4096;
 /// Pause after which the peers are asked again whose answers are missing, or do not count.
-const ASK_AGAIN: Duration = Duration::from_millis(300);
+pub(crate) const ASK_AGAIN: Duration = Duration::from_millis(300);
 
 /// The open questions for rows of one node, by their numbers.
 #[derive(Debug, Default)]
@@ -43,6 +43,8 @@ pub(crate) enum RowPurpose {
         id: Option<RequestId>,
         needed: Copies,
         ends_at: Instant,
+        /// A peer answers only if it has reserved this timestamp for the key.
+        reserves: Option<Stamp>,
     },
     /// The gate chooses its peers.
     Gate,
@@ -71,7 +73,7 @@ impl RowQuestion {
     }
 
     /// Number of nodes that have answered, including this node.
-    fn answered(&self) -> u16 {
+    pub fn answered(&self) -> u16 {
         u16::try_from(self.peers.answers.len() + 1).unwrap_or(u16::MAX)
     }
 
@@ -116,7 +118,13 @@ impl RowQuestion {
 
     fn send(&self, poll: u64, to: &NodeId, out: &mut Outbox) {
         if out.has_handshake(to) {
-            out.send(to, Message::ReadRequest(ReadRequest { poll, key: self.key.clone() }));
+            let request = ReadRequest { poll, key: self.key.clone() };
+            match self.purpose {
+                RowPurpose::Read { reserves: Some(stamp), .. } => {
+                    out.send(to, Message::Reserve(request, stamp))
+                }
+                _ => out.send(to, Message::ReadRequest(request)),
+            }
         }
     }
 }
@@ -142,7 +150,7 @@ impl Reads {
         peers: Vec<NodeId>,
         ends_at: Instant,
     ) {
-        self.open(cx, key, RowPurpose::Read { id: Some(id), needed, ends_at }, peers);
+        self.open(cx, key, RowPurpose::Read { id: Some(id), needed, ends_at, reserves: None }, peers);
     }
 
     /// Returns the number of the new question. Only a quorum read closes by itself.
@@ -205,7 +213,9 @@ impl Reads {
         row: &[Entry],
     ) -> Option<RequestId> {
         let read = self.get_mut(reply.poll).filter(|read| read.peers.awaits(from))?;
-        let RowPurpose::Read { id: mut waiting, needed, ends_at } = read.purpose else { return None };
+        let RowPurpose::Read { id: mut waiting, needed, ends_at, reserves } = read.purpose else {
+            return None;
+        };
         let held =
             reply.entries.iter().map(|entry| entry.version.dot).chain(reply.ahead.iter().copied()).collect();
         read.peers.on_answer(from, RowAnswer { held, quorum, ..RowAnswer::default() });
@@ -222,7 +232,7 @@ impl Reads {
         let is_enough = read.answered() >= needed.nodes
             && (!needed.is_majority || cx.membership.quorum().is_majority(&quorums.collect()));
         let answered = waiting.take_if(|_| is_enough);
-        read.purpose = RowPurpose::Read { id: waiting, needed, ends_at };
+        read.purpose = RowPurpose::Read { id: waiting, needed, ends_at, reserves };
         if waiting.is_none() && !read.peers.awaits_any() {
             self.close(reply.poll);
         }
@@ -245,7 +255,8 @@ impl Reads {
             (cx.now.mono, cx.membership.quorum().digest, cx.membership.data_peers());
         let members = cx.membership.counted();
         self.by_poll.retain(|poll, question| {
-            if let RowPurpose::Read { id, needed: Copies { nodes: asked, .. }, ends_at } = question.purpose
+            if let RowPurpose::Read { id, needed: Copies { nodes: asked, .. }, ends_at, .. } =
+                question.purpose
                 && ends_at <= now
             {
                 if let Some(id) = id {

@@ -677,7 +677,11 @@ fn the_fields_of_level_11_follow_the_bytes_of_level_10() {
     let mut compared = 0;
     for message in golden() {
         let (tag, with_fields, fields): (u32, _, &[u8]) = match message.clone() {
-            Message::Handshake(told) => (49, Message::LeveledHandshake(told, 11), &[11, 0]),
+            Message::Handshake(told) => (
+                49,
+                Message::LeveledHandshake(told, crate::protocol::wire::message::StoredMarks::of_level(11)),
+                &[11, 0, 0],
+            ),
             Message::Data(data) => (50, Message::TestifiedData(data, testimony), &[6]),
             Message::ReadReply(reply) => (51, Message::NoCopyReply(reply), &[]),
             _ => continue,

@@ -119,6 +119,9 @@ kinds! {
     42 "call"                   Call                 => Queues      Data       Members   false;
     43 "claim"                  Claim                => Queues      Control    Members   false;
     44 "checkup"                Checkup              => Gossip      Control    Anybody   false;
+    45 "reserve"                Reserve              => Sync        Control    Handshake true;
+    46 "reserved-write"         ReservedWrite        => Sync        Data       Handshake true;
+    47 "reservation-reply"      ReservationReply     => Sync        Control    Handshake false;
 }
 
 impl MessageKind {

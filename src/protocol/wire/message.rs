@@ -119,12 +119,42 @@ pub enum Message {
     Checkup(Box<CheckupNote>),
     /// Takes the place of [`Message::VoteReply`] for a member that has a value, from cluster level 11 on.
     ValueVote(VoteReply, ValueDigest),
-    /// Opens a handshake, or announces a new handshake id. The number is the cluster level that the sender has stored.
-    LeveledHandshake(Handshake, u16),
+    /// Opens a handshake, or announces a new handshake id.
+    LeveledHandshake(Handshake, StoredMarks),
     /// A message that is only valid within the handshake it was sent in, and the state of the sender's replica.
     TestifiedData(Data, Testimony),
     /// The reply to a read request if the sender's row is damaged, or hidden by a collection. It counts as no copy.
     NoCopyReply(ReadReply),
+    /// A read request that also reserves a timestamp for the next write of its key.
+    Reserve(ReadRequest, Stamp),
+    /// That write, and the number of that request.
+    ReservedWrite(Repair, u64),
+    /// Confirms that write, or refuses either message. The number is that of the request.
+    ReservationReply(u64, ReservationState),
+}
+
+/// The marks on the disk of a handshake's sender.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct StoredMarks {
+    /// Its cluster level.
+    pub(crate) level: u16,
+    /// The latest timestamp that it has reserved for any key.
+    pub(crate) reserved: Option<Stamp>,
+}
+
+impl StoredMarks {
+    pub(crate) fn of_level(level: u16) -> StoredMarks {
+        StoredMarks { level, reserved: None }
+    }
+}
+
+/// The state of a reservation at one replica.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub enum ReservationState {
+    /// The replica has the write, and has reserved no later timestamp before it came.
+    Fulfilled,
+    /// It has reserved this timestamp for another attempt.
+    Overtaken(Stamp),
 }
 
 /// A hash of the bytes and the media type of a value.

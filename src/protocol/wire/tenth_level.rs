@@ -2,7 +2,7 @@
 //!
 //! The rest of a node knows only the forms with fields. Its outbox lowers them, and it lifts all that it receives.
 
-use super::message::{Data, Handshake, Message};
+use super::message::{Data, Handshake, Message, StoredMarks};
 
 use crate::model::{ClusterLevel, Dot, Feature};
 use crate::protocol::completeness::Testimony;
@@ -16,7 +16,7 @@ pub(crate) fn lowered(message: Message, level: ClusterLevel) -> Message {
         return message;
     }
     match message {
-        Message::LeveledHandshake(told, level) => {
+        Message::LeveledHandshake(told, StoredMarks { level, .. }) => {
             Message::Handshake(Handshake { policies: told.policies ^ level_mask(level), ..told })
         }
         Message::TestifiedData(Data { handshake, quorum, mut data }, testimony) => {
@@ -42,7 +42,7 @@ pub(crate) fn lifted(message: Message, policies: u64, number: Option<u64>) -> Me
             let level = (1..=oldest).find(is_told).unwrap_or(oldest);
             Message::LeveledHandshake(
                 Handshake { policies: told.policies ^ level_mask(level), ..told },
-                level,
+                StoredMarks::of_level(level),
             )
         }
         Message::Data(Data { handshake, quorum, mut data }) => {

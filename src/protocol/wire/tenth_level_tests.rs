@@ -41,10 +41,13 @@ fn level_10_has_the_values_of_the_last_release_and_level_11_the_fields() {
     let copying = Testimony { state: Completeness::Copying, is_outside: true, is_damaged: false };
     for (with_fields, released) in [
         (
-            Message::LeveledHandshake(handshake(POLICIES), 10),
+            Message::LeveledHandshake(handshake(POLICIES), StoredMarks::of_level(10)),
             Message::Handshake(handshake(POLICIES ^ 0x8ff3_4785_799e_5cbd)),
         ),
-        (Message::LeveledHandshake(handshake(POLICIES), 1), Message::Handshake(handshake(POLICIES))),
+        (
+            Message::LeveledHandshake(handshake(POLICIES), StoredMarks::of_level(1)),
+            Message::Handshake(handshake(POLICIES)),
+        ),
         (
             Message::TestifiedData(data(NUMBER, Message::NoCopyReply(reply(&[AHEAD]))), copying),
             Message::Data(data(NUMBER | 6 << 60, Message::ReadReply(reply(&[AHEAD, Dot::NEVER])))),
@@ -63,7 +66,7 @@ fn level_10_has_the_values_of_the_last_release_and_level_11_the_fields() {
 
 #[test]
 fn other_policies_and_other_handshakes_stay_different() {
-    let other = Message::LeveledHandshake(handshake(POLICIES + 1), 10);
+    let other = Message::LeveledHandshake(handshake(POLICIES + 1), StoredMarks::of_level(10));
     assert_eq!(lifted(lowered(other.clone(), ClusterLevel::OLDEST), POLICIES, None), other);
 
     let earlier =

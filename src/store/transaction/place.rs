@@ -47,6 +47,7 @@ impl KeyTransaction<'_> {
     }
 
     pub(super) fn note_use(&mut self, key: &Key) {
+        self.note_majority_use(key);
         let may_matter = matches!(self.source, TransactionSource::Turn(_)) || !self.away.is_empty();
         if may_matter && key.row_part().is_none() && self.used.last() != Some(key) {
             self.used.push(key.clone());

@@ -205,6 +205,23 @@ fn only_one_write_finds_a_key_absent_among_connected_near_nodes() {
 }
 
 #[test]
+fn under_a_majority_prefix_a_lock_has_one_holder_even_in_a_partition() {
+    let cut = Story::lww().with(|settings| settings.majority_prefixes = vec![bytes("k")]).isolate(B);
+    let held = cut.run(A, "SET k mine NX");
+    let unconfirmed = Action::Conditional {
+        key: bytes("k"),
+        change: Change::Put(bytes("late"), Lifetime::Forever),
+        creates: true,
+        outcome: Outcome::Unknown,
+    };
+
+    held.clone().run(B, "SET k mine NX").breaks(Rule::OneSuccessor);
+    held.clone().delete(A).run(C, "SET k mine NX").get(C, "mine").passes();
+    held.clone().act(B, unconfirmed.clone()).settle().get(B, "mine").passes();
+    held.act(B, unconfirmed).settle().get(B, "late").breaks(Rule::OneSuccessor);
+}
+
+#[test]
 fn no_id_is_given_twice_even_by_separated_nodes() {
     let add = |story: Story, node, id| story.redis(node, "XADD k * f v", Reply::Text(bytes(id)));
     let story = add(Story::lww().isolate(B), A, "7-0");

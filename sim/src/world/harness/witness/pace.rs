@@ -52,6 +52,7 @@ pub(in crate::world) fn settings_of(
             || config.has_old_deletes,
         has_old_deletes: config.has_old_deletes,
         share_a_keeper: !scenario.sites.are_used() && !has_earlier_release,
+        majority_prefixes: node.majority_prefixes.iter().map(|prefix| prefix.to_vec().into()).collect(),
         recovery_time,
         delivery_time: if may_lag { Duration::MAX } else { delivery_time },
     }
@@ -129,7 +130,7 @@ fn has_known_pace(scenario: &Scenario) -> bool {
     let is_plain = config.buggify.is_empty()
         && config.stream_credit.is_none()
         && config.turn_rows.is_none()
-        && config.named.keys().all(|key| key == "cache_limits");
+        && config.named.keys().all(|key| ["cache_limits", "majority_prefixes"].contains(&key.as_str()));
     is_reliable && is_fast && has_good_links && is_plain && timers.iter().all(Option::is_none)
 }
 

@@ -1,0 +1,97 @@
+//! Conditions of clients at several nodes, with and without a majority.
+
+use futures_util::future::join_all;
+
+use super::tests::config;
+use super::*;
+use crate::redis::tests::ask_store;
+use crate::store::{Mutation, StoreErrorKind};
+
+const SECOND: Duration = Duration::from_secs(1);
+
+/// Three nodes without placement rules, and four of which one lacks all keys.
+fn clusters() -> impl Iterator<Item = TestCluster> {
+    [("", 3), ("=1x3", 4)].into_iter().map(|(rules, nodes)| {
+        println!("placement `{rules}`");
+        TestCluster::new(1, nodes, &config(&[("placement", rules), ("majority_prefixes", "locks/")]))
+    })
+}
+
+fn ask(cluster: &TestCluster, node: usize, lines: &str) -> String {
+    cluster.run(ask_store(cluster.store(node), lines))
+}
+
+/// The sorted replies of twelve clients at three nodes.
+fn race(cluster: &TestCluster, lines: &str) -> Vec<String> {
+    let mut replies =
+        cluster.run(join_all((0..12).map(|client| ask_store(cluster.store(client % 3), lines))));
+    replies.sort();
+    replies
+}
+
+#[test]
+fn clients_of_all_nodes_have_one_winner_and_lose_no_write() {
+    for (cluster, prefix) in
+        ["", "locks/"].into_iter().flat_map(|it| clusters().map(move |cluster| (cluster, it)))
+    {
+        let winners = race(&cluster, &format!("SETNX {prefix}a 1"));
+        assert_eq!(winners.concat(), ":0".repeat(11) + ":1");
+        let lengths = race(&cluster, &format!("APPEND {prefix}b x"));
+        assert_eq!(
+            std::collections::BTreeSet::from_iter(lengths),
+            (1..=12).map(|n| format!(":{n}")).collect()
+        );
+    }
+}
+
+#[test]
+fn a_pipeline_under_a_majority_prefix_keeps_its_order_and_its_deadline() {
+    for cluster in clusters() {
+        for node in 0..3 {
+            let lines = "SET locks/n 5 EX 100 | INCR locks/n | GET locks/n | TTL locks/n | EXPIRE locks/n 200 | \
+                         MULTI | INCR locks/n | INCR locks/n | EXEC | TTL locks/n | DEL locks/n | EXISTS locks/n";
+            assert_eq!(
+                ask(&cluster, node, lines),
+                "+OK :6 $1 6 :100 :1 +OK +QUEUED +QUEUED *2 :7 :8 :200 :1 :0"
+            );
+        }
+        assert_eq!(cluster.run(cluster.store(1).increment("locks/n", 2)).unwrap(), 2);
+        assert_eq!(cluster.run(cluster.store(2).increment("locks/n", 3)).unwrap(), 5);
+        assert_eq!(cluster.run(cluster.store(2).delete_prefix("locks/")).unwrap(), 1);
+    }
+}
+
+#[test]
+fn a_write_that_no_majority_can_cover_is_refused_and_changes_nothing() {
+    for cluster in clusters() {
+        for line in [
+            "HSET locks/h f v",
+            "MSET locks/a 1 other 2",
+            "MSET locks/a 1 locks/b 2",
+            r#"EVAL "redis.call('GET', KEYS[2]) return redis.call('SET', KEYS[1], 1)" 2 locks/a other"#,
+        ] {
+            let reply = ask(&cluster, 1, line);
+            assert!(reply.starts_with("-ERR") && reply.contains("majority_prefixes"), "{line}: {reply}");
+        }
+        assert_eq!(ask(&cluster, 1, "EXISTS locks/h locks/a locks/b other"), ":0");
+    }
+}
+
+#[test]
+fn a_condition_for_a_majority_stores_nothing_on_the_smaller_side() {
+    let cluster = TestCluster::new(1, 3, &config(&[]));
+    let take = |node, name| {
+        let mutation = Mutation::put("leader", name).if_absent().on_majority();
+        cluster.run(cluster.store(node).apply([mutation])).map_err(|error| error.kind())
+    };
+    cluster.skew(0, 30_000);
+    cluster.partition([0]);
+    cluster.advance(10 * SECOND);
+
+    assert_eq!(take(0, "ann"), Err(StoreErrorKind::Unavailable));
+    assert!(take(1, "bob").is_ok());
+    assert_eq!(take(2, "cid"), Err(StoreErrorKind::ConditionFailed));
+    cluster.heal();
+    cluster.settle();
+    assert_eq!(ask(&cluster, 0, "GET leader"), "$3 bob");
+}
