@@ -1,4 +1,4 @@
-//! A client of etcd's own protocol, gRPC. Its two requests are short enough to encode without a code generator.
+//! A client of etcd's own protocol, gRPC. Its three requests are short enough to encode without a code generator.
 
 use anyhow::{Result, ensure};
 use bytes::Bytes;
@@ -10,6 +10,16 @@ use tokio::net::TcpStream;
 const KEY: u8 = 1 << 3 | 2;
 const VALUE: u8 = 2 << 3 | 2;
 const SERIALIZABLE: u8 = 7 << 3;
+
+/// The tags in `TxnRequest` and `RequestOp`.
+const COMPARE: u8 = 1 << 3 | 2;
+const SUCCESS: u8 = 2 << 3 | 2;
+const REQUEST_PUT: u8 = 2 << 3 | 2;
+/// The key of a `Compare`, and its other fields: the revision at which that key was created is 0.
+const COMPARED_KEY: u8 = 3 << 3 | 2;
+const IS_ABSENT: [u8; 4] = [2 << 3, 1, 5 << 3, 0];
+/// The field `succeeded` of a `TxnResponse`, and the tag of the one after it.
+const SUCCEEDED: [u8; 3] = [2 << 3, 1, 3 << 3 | 2];
 
 /// One connection.
 pub struct EtcdClient(SendRequest<Bytes>);
@@ -26,14 +36,23 @@ impl EtcdClient {
         self.call("http://localhost/etcdserverpb.KV/Put", &message).await.map(drop)
     }
 
+    /// Puts a value if its key is absent. Returns whether it was.
+    pub async fn create(&mut self, key: &str, value: &[u8]) -> Result<bool> {
+        let compare = [&field(COMPARED_KEY, key.as_bytes())[..], &IS_ABSENT].concat();
+        let put = field(REQUEST_PUT, &[field(KEY, key.as_bytes()), field(VALUE, value)].concat());
+        let message = [field(COMPARE, &compare), field(SUCCESS, &put)].concat();
+        let response = self.call("http://localhost/etcdserverpb.KV/Txn", &message).await?;
+        Ok(response.array_windows().any(|bytes| *bytes == SUCCEEDED))
+    }
+
     /// Returns the size of the response. The read is serializable: like one of Reknit, it asks no other member.
     pub async fn get(&mut self, key: &str) -> Result<usize> {
         let mut message = field(KEY, key.as_bytes());
         message.extend([SERIALIZABLE, 1]);
-        self.call("http://localhost/etcdserverpb.KV/Range", &message).await
+        self.call("http://localhost/etcdserverpb.KV/Range", &message).await.map(|response| response.len())
     }
 
-    async fn call(&mut self, method: &'static str, message: &[u8]) -> Result<usize> {
+    async fn call(&mut self, method: &'static str, message: &[u8]) -> Result<Vec<u8>> {
         let request = Request::post(Uri::from_static(method)).header("content-type", "application/grpc");
         std::future::poll_fn(|cx| self.0.poll_ready(cx)).await?;
         let (response, mut stream) =
@@ -41,9 +60,9 @@ impl EtcdClient {
         // The first byte says that the message is not compressed.
         stream.send_data([&[0][..], &(message.len() as u32).to_be_bytes(), message].concat().into(), true)?;
         let (head, mut body) = response.await?.into_parts();
-        let mut bytes = 0;
+        let mut bytes = Vec::new();
         while let Some(data) = body.data().await.transpose()? {
-            bytes += data.len();
+            bytes.extend_from_slice(&data);
             body.flow_control().release_capacity(data.len())?;
         }
         let end = body.trailers().await?.unwrap_or(head.headers);

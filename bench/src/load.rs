@@ -40,6 +40,8 @@ pub enum Protocol {
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum LoadOperation {
     Put,
+    /// A write with the condition that its key is absent.
+    Create,
     Get,
 }
 
@@ -136,6 +138,7 @@ async fn one(mut client: LoadClient, at: u64, load: &Load, began: Instant) -> Re
         let asked = Instant::now();
         match load.operation {
             LoadOperation::Put => client.put(&key(number), &value).await?,
+            LoadOperation::Create => client.create(&key(number), &value).await?,
             LoadOperation::Get => {
                 ensure!(client.get(&key(number)).await?, "{} is not there", key(number));
             }
@@ -185,6 +188,23 @@ impl LoadClient {
         Ok(())
     }
 
+    /// Fails unless the key was absent.
+    async fn create(&mut self, key: &str, value: &Bytes) -> Result<()> {
+        let has_held = match self {
+            LoadClient::Rest(sender, query) => {
+                let request = Request::put(format!("/kv/{key}{query}")).header("if-none-match", "*");
+                send(sender, request, value.clone()).await?.0 == StatusCode::OK
+            }
+            LoadClient::Etcd(client) => client.create(key, value).await?,
+            LoadClient::Redis(stream) => {
+                command(stream, &[b"SET", key.as_bytes(), value, b"NX"]).await?;
+                line(stream).await?.starts_with("+OK")
+            }
+        };
+        ensure!(has_held, "{key} was not created");
+        Ok(())
+    }
+
     /// Writes over HTTP and returns the status of the response.
     pub async fn try_put(&mut self, key: &str, value: &Bytes) -> Result<StatusCode> {
         let LoadClient::Rest(sender, _) = self else { bail!("only HTTP servers return a status") };
@@ -218,7 +238,15 @@ async fn ask(
     path: &str,
     body: Bytes,
 ) -> Result<(StatusCode, Bytes)> {
-    let request = Request::builder().method(method).uri(path).header("host", "localhost");
+    send(sender, Request::builder().method(method).uri(path), body).await
+}
+
+async fn send(
+    sender: &mut SendRequest<Full<Bytes>>,
+    request: hyper::http::request::Builder,
+    body: Bytes,
+) -> Result<(StatusCode, Bytes)> {
+    let request = request.header("host", "localhost");
     let request = request.header("content-type", "text/plain").body(Full::new(body))?;
     sender.ready().await?;
     let response = sender.send_request(request).await?;

@@ -15,6 +15,7 @@
 mod against;
 mod bare;
 mod bulk;
+mod conditions;
 mod counts;
 mod etcd;
 mod lag;
@@ -74,8 +75,8 @@ fn main() -> Result<()> {
 }
 
 /// All parts in their order. `overload` must be the last one, because it pins this process to one processor.
-const PARTS: [&str; 9] =
-    ["speed", "bulk", "lag", "rejoin", "scale", "partitions", "sync", "simulator", "overload"];
+const PARTS: [&str; 10] =
+    ["speed", "conditions", "bulk", "lag", "rejoin", "scale", "partitions", "sync", "simulator", "overload"];
 
 fn are_parts(names: &[&str]) -> bool {
     names.iter().all(|name| PARTS.contains(name))
@@ -111,6 +112,7 @@ fn run_parts(size: &BenchSize, parts: &[&str]) -> Result<()> {
 fn measure(size: &BenchSize, part: &str) -> Result<Vec<ResultTable>> {
     Ok(match part {
         "speed" => speed::run(size)?,
+        "conditions" => vec![conditions::run(size)?],
         "bulk" => vec![bulk::table(size.keys.last().copied().unwrap_or_default())?],
         "lag" => vec![lag::run(size)?],
         "rejoin" => vec![rejoin::table(&size.missed)?],

@@ -131,7 +131,7 @@ fn subjects(folder: &Path) -> Result<Vec<Subject>> {
 }
 
 /// Creates a new folder in this one.
-fn fresh(folder: &Path) -> Result<std::path::PathBuf> {
+pub fn fresh(folder: &Path) -> Result<std::path::PathBuf> {
     Ok(tempfile::tempdir_in(folder)?.keep())
 }
 
@@ -144,7 +144,7 @@ fn bare(arguments: &[String], folder: &Path) -> Result<Server> {
     Ok(server)
 }
 
-fn etcd(program: &Path, folder: &Path, count: usize) -> Result<Vec<Server>> {
+pub fn etcd(program: &Path, folder: &Path, count: usize) -> Result<Vec<Server>> {
     let ports = (0..2 * count).map(|_| free_port()).collect::<Result<Vec<u16>>>()?;
     let peer = |at: usize| format!("http://127.0.0.1:{}", ports[count + at]);
     let all: Vec<String> = (0..count).map(|at| format!("n{at}={}", peer(at))).collect();
@@ -169,7 +169,7 @@ fn etcd(program: &Path, folder: &Path, count: usize) -> Result<Vec<Server>> {
     Ok(servers)
 }
 
-fn redis(program: &Path, folder: &Path) -> Result<Server> {
+pub fn redis(program: &Path, folder: &Path) -> Result<Server> {
     let port = free_port()?;
     let mut command = Command::new(program);
     command.args(["--port", &port.to_string(), "--dir", &folder.display().to_string(), "--save", ""]);

@@ -150,7 +150,8 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
     }
 
     fn numbers_alone(&self, key: &Key) -> bool {
-        self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.has_all_grants())
+        self.main.shares_rules_with_all()
+            && self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.has_all_grants())
     }
 
     fn has_far_keeper(&self, key: &Key) -> bool {

@@ -83,11 +83,11 @@ impl<S: Storage> Node<S> {
     /// has them all, and it stays that one during any outage.
     pub(crate) fn has_all_grants(&self) -> bool {
         let membership = &self.cx.membership;
-        let has_granted = |peer: &Member| {
-            self.queues.grants.get(&peer.id).is_some_and(|writes| self.cx.replica.seen().includes(writes))
+        let has_granted = |peer: &NodeId| {
+            self.queues.grants.get(peer).is_some_and(|writes| self.cx.replica.seen().includes(writes))
         };
-        !self.state().may_lack_keys()
-            && membership.others().filter(|peer| peer.state <= MemberState::Down).all(has_granted)
+        let members = membership.others().filter(|peer| peer.state <= MemberState::Down).map(|peer| &peer.id);
+        !self.state().may_lack_keys() && members.chain(membership.other_replicas()).all(has_granted)
     }
 
     /// Whether a command for the keeper would wait for a far line: as a call to the first of the `holders`, or for a claim that no

@@ -14,7 +14,7 @@ use crate::check::promises::{COST, MERGE, QUEUE};
 use crate::check::refusals::only_adds;
 use crate::check::{Finding, census};
 use crate::referee::state::Referee;
-use crate::scenario::calls::{uses_item, without_scripts};
+use crate::scenario::calls::{NUMBER_SCRIPT, uses_item, without_scripts};
 
 /// A pop may read this many rows, whatever the length and the age of its queue.
 const POP_ROWS_MAX: usize = 80;
@@ -93,6 +93,10 @@ impl Referee {
     pub fn call_began(&mut self, id: u64, commands: &[Vec<String>]) {
         // Of a worker's commands, only the pop counts.
         let commands = without_scripts(&commands[..commands.len() - usize::from(uses_item(commands))]);
+        let commands = match &commands.concat()[..] {
+            [_, script, _, key] if script == NUMBER_SCRIPT => vec![vec!["INCR".to_owned(), key.clone()]],
+            _ => commands,
+        };
         let names = commands.iter().flat_map(|words| keys_of(words));
         let keys = names.map(|name| Some((name.clone(), Key::new(name.clone().into_bytes()).ok()?)));
         // One Redis is no model of siblings and histories.
@@ -211,7 +215,7 @@ impl Referee {
             let right = redis.run(&call.commands).map(|right| right.to_string());
             is_judged &= right.is_some() && !moment.is_in_doubt;
             let Some(right) = right else { continue };
-            let has_reply = is_same_reply(right.trim_matches('"'), reply);
+            let has_reply = is_same_reply(right.trim_matches('"'), reply) || is_own_id(&call.commands, reply);
             // The checks of single rows judge the effect of a lone `SET`, which may wait at its node.
             let fault = match moment.wrong_outcome(&redis).filter(|_| call.commands[0][0] != "SET") {
                 _ if !has_reply => format!("the right reply is {right}"),
@@ -385,6 +389,12 @@ fn takes_part(commands: &[Vec<String>], name: &String, content: &KeyContent) -> 
         exists |= only_adds(words);
         only_adds(words) || exists && NAMING.contains(&words[0].as_str())
     })
+}
+
+/// Whether this is the id of a job with the number of a process in it. The judge checks that it is unique.
+fn is_own_id(commands: &[Vec<String>], told: &str) -> bool {
+    matches!(&commands.concat()[..], [name, key] if name == "INCR" && key.ends_with(":id"))
+        && told.len() == 14
 }
 
 fn is_same_reply(right: &str, told: &str) -> bool {
