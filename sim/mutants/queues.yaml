@@ -72,9 +72,9 @@
   edits:
     - file: src/node/queues/claims.rs
       find: |
-        near().next().is_none() ||
+        rivals().next().is_none() || self.claim_state
       replace: |
-        IS_ON || near().next().is_none() ||
+        IS_ON || rivals().next().is_none() || self.claim_state
 
 - id: only-writing-runs-forwarded
   class: hard
@@ -83,9 +83,9 @@
   edits:
     - file: src/store/transaction/place.rs
       find: |
-        reader.undecided(&self.used)
+        reader.undecided(&self.used, role)
       replace: |
-        reader.undecided(&self.used).filter(|_| !(IS_ON && self.edits.is_empty()))
+        reader.undecided(&self.used, role).filter(|_| !(IS_ON && self.edits.is_empty()))
 
 - id: condition-without-hold
   class: hard
@@ -116,13 +116,13 @@
   edits:
     - file: src/node/queues/claims.rs
       find: |
-        .filter(|peer| peer.state <= MemberState::Down).all(has_granted)
+        .filter(|peer| peer.state <= MemberState::Down).map(|peer| &peer.id)
       replace: |
-        .filter(|peer| peer.state <= MemberState::Down && !(IS_ON && peer.state == MemberState::Down)).all(has_granted)
+        .filter(|peer| peer.state <= MemberState::Down && !(IS_ON && peer.state == MemberState::Down)).map(|peer| &peer.id)
 
 - id: former-keeper-numbers
   class: hard
-  scenario: ids_on_both_sides_of_a_partition
+  scenario: ids_of_a_former_keeper
   effect: A keeper that has granted its role gives plain numbers again once it is cut off.
   edits:
     - file: src/node/queues/claims.rs

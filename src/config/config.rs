@@ -409,7 +409,26 @@ fn check(config: &Config) -> Result<(), ConfigError> {
             config.source("seed_nodes")
         )));
     }
-    Ok(())
+    config.majority_prefixes.iter().try_for_each(|prefix| check_majority_prefix(config, prefix))
+}
+
+/// Another policy would refuse every write below the prefix, and an eviction would end a lock.
+fn check_majority_prefix(config: &Config, prefix: &[u8]) -> Result<(), ConfigError> {
+    let below =
+        config.policies.rules().filter(|(rule, _)| rule.starts_with(prefix)).map(|(_, policy)| policy);
+    let has_policy =
+        below.chain([config.policies.of_prefix(prefix)]).any(|policy| policy != Default::default());
+    let is_cache =
+        config.cache_limits.iter().any(|(cache, _)| cache.starts_with(prefix) || prefix.starts_with(cache));
+    let Some((_, other)) = [(has_policy, "policies"), (is_cache, "cache_limits")].into_iter().find(|it| it.0)
+    else {
+        return Ok(());
+    };
+    Err(ConfigError::Contradiction(format!(
+        "`{}` of majority_prefixes ({}) overlaps a prefix of {other}: give these keys a prefix of their own",
+        super::values::prefix_text(prefix),
+        config.source("majority_prefixes")
+    )))
 }
 
 /// Checks that the first of two durations is not longer than the second.

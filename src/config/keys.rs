@@ -211,8 +211,9 @@ pub const KEYS: &[ConfigKey] = &[
         list: true,
         sets: &[],
         set: |draft, given| {
-            let prefixes = given.each(values::prefix)?;
-            draft.config.majority_prefixes = MajorityPrefixes(prefixes.into());
+            let prefixes = given.pairs("prefix", |text| Ok((values::prefix(text)?, ())))?;
+            draft.config.majority_prefixes =
+                MajorityPrefixes(prefixes.into_iter().map(|(prefix, ())| prefix).collect());
             Ok(())
         },
         show: |config| {

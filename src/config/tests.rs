@@ -548,3 +548,18 @@ fn a_setting_label_or_prefix_that_stands_twice_is_refused() {
     assert!(Config::from_settings([("node_id", "a"), ("node-id", "b")]).is_err());
     assert!(Config::from_settings([("node_id", "a"), ("node_id", "a")]).is_ok());
 }
+
+#[test]
+fn a_majority_prefix_shares_no_key_with_a_cache_or_another_policy() {
+    let with = |key, value| Config::from_settings([("majority_prefixes", "locks/"), (key, value)]);
+    for (key, value) in
+        [("policies", "lo=siblings"), ("policies", "locks/a=counter"), ("cache_limits", "locks/a=1MiB")]
+    {
+        let refusal = with(key, value).unwrap_err().to_string();
+        assert!(refusal.contains("`locks/`") && refusal.contains(key), "{refusal}");
+    }
+    assert!(
+        with("policies", "lo=siblings,locks/=lww").is_ok() && with("cache_limits", "pages/=1MiB").is_ok()
+    );
+    assert!(Config::from_settings([("majority_prefixes", "locks/,/locks/")]).is_err());
+}

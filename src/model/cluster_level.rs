@@ -41,7 +41,7 @@ impl ClusterLevel {
 
     /// The ways forward for a cluster below the oldest level.
     pub(crate) const WAY_FORWARD: &str = "run release 0.1.11 on all members without `max_cluster_level`, until `reknit status` \
-        shows level 10; or stop all members, and start each with this release and `convert_old_cluster: true`";
+        shows level 10; or stop all members, and start each with this release and `convert_old_cluster: true`, also without `max_cluster_level`";
 
     /// The level with this number, if this release supports it.
     pub fn new(number: u16) -> Option<ClusterLevel> {

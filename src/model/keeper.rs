@@ -23,7 +23,7 @@ pub type CallId = (NodeId, u64);
 /// The work for which a node is the keeper. It decides which holders take part.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum KeeperRole {
-    /// All reachable holders, because two keepers would hand out one item twice.
+    /// All reachable holders, because two keepers would hand out one item twice, or overtake each other's writes for a majority.
     Queues,
     /// Only near holders. Otherwise each silent site would stop the conditions of its hub, and each of its own would wait for its line.
     Conditions,

@@ -8,6 +8,7 @@ use std::sync::Arc;
 
 use bytes::Bytes;
 
+use super::keeper::KeeperRole;
 use super::key::Key;
 use super::member::NodeId;
 use super::turn_budget::TurnBudget;
@@ -58,7 +59,7 @@ pub(crate) trait TurnReader {
     fn keeps(&self, key: &Key) -> bool;
 
     /// One of these keys for which another node has to decide a condition on all of them. `None` if this node may.
-    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key>;
+    fn undecided<'k>(&self, keys: &'k [Key], role: KeeperRole) -> Option<&'k Key>;
 
     /// Whether no other node can give out numbers from this key meanwhile, not even one that is down or cut off.
     fn numbers_alone(&self, key: &Key) -> bool;

@@ -50,6 +50,10 @@ impl<S: Storage> Node<S> {
         }
     }
 
+    pub(super) fn has_wrong_clock(&self) -> bool {
+        self.health.checkups.as_ref().is_some_and(|checkups| checkups.is_own_clock_wrong(&self.cx))
+    }
+
     pub(crate) fn is_checkup_due(&self, now: Instant) -> bool {
         self.health.checkups.as_ref().is_some_and(|checkups| checkups.is_due(now))
     }

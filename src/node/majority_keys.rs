@@ -52,6 +52,6 @@ impl<S: Storage> Node<S> {
             _ if self.state().may_lack_keys() => return Some(Refusal::Mode(Mode::Syncing)),
             _ => "needs cluster level 11; finish the upgrade",
         };
-        Some(Refusal::Policy(format!("a key under majority_prefixes {rule}; nothing was changed").into()))
+        Some(Refusal::Policy(format!("a key under majority_prefixes {rule}").into()))
     }
 }

@@ -8,6 +8,7 @@ use std::sync::Arc;
 use bytes::Bytes;
 
 use super::{Node, scan};
+use crate::model::keeper::KeeperRole;
 use crate::model::procedure::{Procedure, RecordPart, TurnReader};
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Ack, Key, NodeId, Now, Origin, PartitionId, RecordQuery, Request, Version, WriteClock};
@@ -53,7 +54,7 @@ pub(crate) trait ProcedureRows {
     fn keeps(&self, millis: u64, key: &Key, needs: &mut NeededWrites) -> Result<bool, StorageError>;
 
     /// See [`TurnReader::undecided`].
-    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key>;
+    fn undecided<'k>(&self, keys: &'k [Key], role: KeeperRole) -> Option<&'k Key>;
 
     /// See [`TurnReader::numbers_alone`].
     fn numbers_alone(&self, key: &Key) -> bool;
@@ -118,12 +119,12 @@ impl<S: Storage> ProcedureRows for Node<S> {
         self.may_take(self, key, || self.record(key, RecordPart::Head))
     }
 
-    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
-        keys.first().filter(|_| self.has_kept_conditions() && !self.may_decide(self))
+    fn undecided<'k>(&self, keys: &'k [Key], role: KeeperRole) -> Option<&'k Key> {
+        keys.first().filter(|_| self.has_kept_conditions() && !self.may_decide(self, role))
     }
 
     fn numbers_alone(&self, _key: &Key) -> bool {
-        self.has_all_grants()
+        self.knows_all_numberers() && self.has_all_grants()
     }
 
     fn has_far_keeper(&self, _key: &Key) -> bool {
@@ -240,9 +241,9 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
             .unwrap_or(false)
     }
 
-    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
+    fn undecided<'k>(&self, keys: &'k [Key], role: KeeperRole) -> Option<&'k Key> {
         // A node that takes no writes wins nothing, and tells its client the reason.
-        self.rows.undecided(keys).filter(|key| !self.rows.refuses_writes(key))
+        self.rows.undecided(keys, role).filter(|key| !self.rows.refuses_writes(key))
     }
 
     fn numbers_alone(&self, key: &Key) -> bool {

@@ -125,15 +125,6 @@ impl<S: Storage> Node<S> {
         self.restart_turn.is_some()
     }
 
-    /// Whether all members have the rules of this node. One with other placement rules has replicas that this node does not know.
-    pub(crate) fn shares_rules_with_all(&self) -> bool {
-        let membership = &self.cx.membership;
-        membership
-            .others()
-            .filter(|it| it.state <= MemberState::Down)
-            .all(|it| membership.takes_data_from(&it.id))
-    }
-
     /// Asks for a restart once all members have the next rules, and it is this node's turn.
     pub(super) fn follow_rules(&mut self) {
         let Some(change) = self.rule_change() else { return };

@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use super::PartitionedNode;
+use crate::model::keeper::KeeperRole;
 use crate::model::procedure::RecordPart;
 use crate::model::steps::AtomicStep;
 use crate::model::turn_budget::TurnBudget;
@@ -140,17 +141,18 @@ impl<S: Storage> ProcedureRows for PartitionedNode<S> {
             && replica.may_take(&self.main, key, || Ok(record))?)
     }
 
-    fn undecided<'k>(&self, keys: &'k [Key]) -> Option<&'k Key> {
+    fn undecided<'k>(&self, keys: &'k [Key], role: KeeperRole) -> Option<&'k Key> {
         let partition_of = |key: &Key| self.place_of(key).1;
-        let decides =
-            |key: &&Key| self.replica_serving(partition_of(key)).is_some_and(|it| it.may_decide(&self.main));
+        let decides = |key: &&Key| {
+            self.replica_serving(partition_of(key)).is_some_and(|it| it.may_decide(&self.main, role))
+        };
         let foreign = keys.iter().find(|key| !decides(key)).filter(|_| self.main.has_kept_conditions())?;
         // Keys without a common holder have no keeper. They can be read together, and a write of them gets its own error.
         self.common_holders(&keys.iter().map(partition_of).collect()).is_ok().then_some(foreign)
     }
 
     fn numbers_alone(&self, key: &Key) -> bool {
-        self.main.shares_rules_with_all()
+        self.main.knows_all_numberers()
             && self.replica_serving(self.place_of(key).1).is_some_and(|replica| replica.has_all_grants())
     }
 

@@ -8,7 +8,7 @@ use crate::driver::PendingReply;
 use crate::model::keeper::{ClaimState, KeeperReply, KeeperRequest, KeeperRole};
 use crate::model::key_scope::KeyScope;
 use crate::model::procedure::Procedure;
-use crate::model::{Key, Reply, Request};
+use crate::model::{Ack, Key, Reply, Request};
 
 /// The pauses between the looks at a claim, in milliseconds. The caller then asks again, unless its client has gone.
 const CLAIM_PAUSES: [u64; 8] = [0, 1, 2, 4, 8, 16, 32, 64];
@@ -58,30 +58,35 @@ impl Store {
         }
         self.check_limits(request)?;
         let _permit = self.reserve(1).await;
-        self.as_keeper(|| async { self.decided(request, self.send(if_keeper(request))?).await }).await
+        self.as_keeper(|| async { self.decided(request, self.send(self.if_keeper(request))?).await }).await
     }
 
-    /// Waits for the reply to [`if_keeper`].
+    /// Waits for the reply to [`Store::if_keeper`].
     pub(super) async fn decided(&self, request: &Request, reply: PendingReply) -> Result<Reply, StoreError> {
         match self.finish(reply, request.form().timeout).await? {
             Reply::Done => {
                 let scope = KeyScope::of(request.keys().cloned());
                 let key = scope.keys.first().expect("a conditional write has a key").clone();
-                Err(Detour::Keeper(key, scope, KeeperRole::Conditions).into())
+                Err(Detour::Keeper(key, scope, self.role_for(request)).into())
             }
             reply => Ok(reply),
         }
     }
-}
 
-/// A request that is carried out only if the node is the keeper of its keys then. Otherwise its reply is [`Reply::Done`].
-pub(super) fn if_keeper(request: &Request) -> Request {
-    let keys = Vec::from_iter(request.keys().cloned());
-    let request = request.clone();
-    let bytes = request.size();
-    Request::Procedure(Procedure::new(bytes, move |reader| {
-        reader.undecided(&keys).is_none().then(|| request.clone())
-    }))
+    /// A request that is carried out only if the node is the keeper of its keys then. Otherwise its reply is [`Reply::Done`].
+    pub(super) fn if_keeper(&self, request: &Request) -> Request {
+        let (keys, role) = (Vec::from_iter(request.keys().cloned()), self.role_for(request));
+        let request = request.clone();
+        Request::Procedure(Procedure::new(request.size(), move |reader| {
+            reader.undecided(&keys, role).is_none().then(|| request.clone())
+        }))
+    }
+
+    /// A write that waits for a majority gains nothing from a near keeper.
+    pub(super) fn role_for(&self, request: &Request) -> KeeperRole {
+        let is_for_majority = request.form().ack == Ack::Majority || self.needs_majority(request);
+        if is_for_majority { KeeperRole::Queues } else { KeeperRole::Conditions }
+    }
 }
 
 /// Whether a keeper that has carried out nothing sends its caller to another holder. Otherwise the caller asks it again.

@@ -4,15 +4,14 @@
 
 use std::time::Duration;
 
-use super::as_keeper::if_keeper;
-use super::error::StoreError;
+use super::error::{Cause, StoreError};
 use super::holders::HolderSearch;
 use super::remote_call::RemoteCall;
 use super::state::Store;
 use crate::driver::PendingReply;
 use crate::model::keeper::KeeperRole;
 use crate::model::key_scope::KeyScope;
-use crate::model::{Key, Reply, Request};
+use crate::model::{Key, Refusal, Reply, Request};
 
 /// The write of a client, on its way to this node.
 pub(crate) struct PendingWrite {
@@ -85,13 +84,14 @@ impl Store {
     }
 
     async fn send_unless_held(&self, request: &Request) -> Result<PendingReply, StoreError> {
-        self.send_past_holds(|_| KeyScope::of(request.keys().cloned()), if_keeper(request)).await
+        self.send_past_holds(|_| KeyScope::of(request.keys().cloned()), self.if_keeper(request)).await
     }
 
     async fn write_at_keeper(&self, request: &Request) -> Result<Reply, StoreError> {
         let scope = KeyScope::of(request.keys().cloned());
         let keys = scope.keys.iter().cloned().collect();
-        let mut search = HolderSearch::new(self, keys, true, KeeperRole::Conditions);
+        let (role, began, timeout) = (self.role_for(request), self.uptime(), request.form().timeout);
+        let mut search = HolderSearch::new(self, keys, true, role);
         loop {
             let answer = match search.next().await? {
                 Some(node) => {
@@ -105,6 +105,17 @@ impl Store {
             };
             match answer {
                 Ok(Some(reply)) => return Ok(reply),
+                Ok(None)
+                    if role == KeeperRole::Queues
+                        && !timeout.is_zero()
+                        && self.uptime().since(began) >= timeout =>
+                {
+                    let text = "a member has not answered within the timeout; nothing was stored";
+                    return Err(StoreError::new(
+                        Cause::Refused(Refusal::ReadTimeout { answered: 1, asked: 2 }),
+                        text,
+                    ));
+                }
                 Ok(None) => search.restart(),
                 Err(error) => search.go_on(error)?,
             }

@@ -134,8 +134,8 @@ impl StoreError {
     }
 
     /// The error of a condition that another node has to decide.
-    pub(super) fn undecided(key: &Key) -> StoreError {
-        Detour::Keeper(key.clone(), KeyScope::default(), KeeperRole::Conditions).into()
+    pub(super) fn undecided(key: &Key, role: KeeperRole) -> StoreError {
+        Detour::Keeper(key.clone(), KeyScope::default(), role).into()
     }
 
     pub(crate) fn detour(&self) -> Option<&Detour> {

@@ -39,6 +39,7 @@ use super::span::{KeySpan, Position};
 use super::state::Store;
 use crate::collections::KeyHead;
 use crate::model::collection::CollectionKind;
+use crate::model::keeper::KeeperRole;
 use crate::model::procedure::{RecordPart, TurnReader};
 use crate::model::steps::{
     AtomicStep, StepAction, StepCondition, TRANSACTION_BYTES_MAX, TRANSACTION_STEPS_MAX,
@@ -134,7 +135,7 @@ pub(crate) struct KeyTransaction<'a> {
     /// See [`KeyTransaction::require_keeper`].
     queues: BTreeSet<Key>,
     /// See [`KeyTransaction::make_conditional`].
-    is_conditional: bool,
+    condition_role: Option<KeeperRole>,
     /// The keys that it has read or written, and those of this node's transactions that run elsewhere.
     used: Vec<Key>,
     away: &'a [AwayKeys],
@@ -174,7 +175,7 @@ impl<'a> KeyTransaction<'a> {
             edits: BTreeMap::new(),
             collections: BTreeMap::new(),
             queues: BTreeSet::new(),
-            is_conditional: false,
+            condition_role: None,
             used: Vec::new(),
             away,
             caller: None,

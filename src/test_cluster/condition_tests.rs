@@ -95,3 +95,13 @@ fn a_condition_for_a_majority_stores_nothing_on_the_smaller_side() {
     cluster.settle();
     assert_eq!(ask(&cluster, 0, "GET leader"), "$3 bob");
 }
+
+#[test]
+fn a_condition_for_a_majority_fails_at_once_on_a_collection() {
+    let cluster = TestCluster::new(1, 3, &config(&[]));
+    ask(&cluster, 0, "HSET leader name ann");
+    cluster.settle();
+    let mutation = Mutation::put("leader", "bob").if_absent().on_majority();
+    let error = cluster.run(cluster.store(1).apply([mutation])).unwrap_err();
+    assert_eq!(error.kind(), StoreErrorKind::ConditionFailed);
+}

@@ -355,14 +355,7 @@ fn other_message() -> impl Strategy<Value = Message> {
             if is_copy { Message::ReadReply(reply) } else { Message::NoCopyReply(reply) }
         }),
         entries().prop_map(|entries| Message::Repair(Repair { entries })),
-        (0_u64..3, key(), stamp(), entries(), 0..4).prop_map(
-            |(poll, key, stamp, entries, kind)| match kind {
-                0 => Message::Reserve(ReadRequest { poll, key }, stamp),
-                1 => Message::ReservedWrite(Repair { entries }, poll),
-                2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
-                _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
-            }
-        ),
+        reservation(),
         (0_u64..3, 0_u32..2, 0_u16..3, dot_set()).prop_map(|(request, answer, part, ranges)| {
             Message::RetiredRanges(RetiredRanges {
                 part: StepPart { request, answer, part, entries: Vec::new() },
@@ -472,4 +465,13 @@ pub fn compressed_zeros(bytes: usize) -> Vec<u8> {
         (((bytes - start).min(BLOCK) << 3 | 2 | usize::from(bytes - start <= BLOCK)) as u32).to_le_bytes()
     };
     head.into_iter().chain((0..bytes).step_by(BLOCK).flat_map(block)).collect()
+}
+
+fn reservation() -> impl Strategy<Value = Message> {
+    (0_u64..3, key(), stamp(), entries(), 0..4).prop_map(|(poll, key, stamp, entries, kind)| match kind {
+        0 => Message::Reserve(ReadRequest { poll, key }, stamp),
+        1 => Message::ReservedWrite(Repair { entries }, poll),
+        2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
+        _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
+    })
 }

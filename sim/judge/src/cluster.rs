@@ -42,7 +42,7 @@ pub(crate) struct NodeLife {
     /// The members that it has met, with the times.
     pub meetings: Vec<(Duration, usize)>,
     /// Whether it has had to resync at its first meeting: it has run beside a cluster that did not know it.
-    was_stranger: bool,
+    pub was_stranger: bool,
     last_backup: Option<Duration>,
 }
 

@@ -37,6 +37,8 @@ pub struct Settings {
     pub may_lack_evidence: bool,
     /// Whether its deletes leave no evidence at all, like those from below cluster level 3.
     pub has_old_deletes: bool,
+    /// Whether it may be at cluster level 10, where equal values of several authors split their votes.
+    pub may_split_votes: bool,
     /// Whether all nodes are near each other, and of a release that runs conditions at a keeper.
     pub share_a_keeper: bool,
     /// The prefixes whose writes all need a majority, on all nodes.

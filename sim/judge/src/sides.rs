@@ -95,6 +95,11 @@ impl<'a> Case<'a> {
             return None;
         }
         let is_fork = matches!(self.subject.policy, Policy::History(_));
+        let has_equal =
+            |one: &&Write| all.iter().any(|other| other.at != one.at && other.value() == one.value());
+        if self.cluster.settings.may_split_votes && !is_fork && all.iter().any(has_equal) {
+            return None;
+        }
         let side_of = |leader: &Write| -> (Vec<&Write>, Vec<&Write>) {
             all.iter().partition(|write| write.at == leader.at || !is_fork && write.value() == leader.value())
         };

@@ -57,12 +57,16 @@ impl Subject<'_> {
         Some(self.violation(Rule::OneSuccessor, read.at, text))
     }
 
-    /// No id is given twice, under any partition. A key that has ended begins again, and so may one whose disks or members are lost.
+    /// No id is given twice, under any partition. A key that has ended begins again, and so may one whose disks are lost.
     pub fn judge_numbers(&self, until: Duration) -> Option<Violation> {
         let mut given = BTreeMap::new();
         self.facts.numbers.iter().find_map(|(at, id)| {
             let end = given.insert(id, at.ended)?.max(at.ended);
-            let has_lost = self.has_lost_copies(end);
+            // Only a majority is void after a removal.
+            let has_lost = match self.cluster.settings.needs_majority(self.key) {
+                true => self.has_lost_copies(end),
+                false => self.has_lost_disks(end),
+            };
             let is_replaced = self.facts.string.puts.iter().any(|put| put.at.began <= end);
             (end < until && !has_lost && !is_replaced && !self.may_have_ended(0, end)).then(|| {
                 self.violation(Rule::UniqueNumbers, *at, format!("the id {} was given twice", quoted(id)))
@@ -82,9 +86,13 @@ impl Subject<'_> {
         facts.string.deletes.iter().chain(&facts.evictions).chain(mortal)
     }
 
-    fn has_lost_copies(&self, end: Duration) -> bool {
+    fn has_lost_disks(&self, end: Duration) -> bool {
         let mut lives = self.cluster.nodes.iter();
-        lives.any(|life| life.was_cast_out_by(end) || life.losses_of(self.key).any(|loss| loss.at <= end))
+        lives.any(|life| life.was_stranger || life.losses_of(self.key).any(|loss| loss.at <= end))
+    }
+
+    fn has_lost_copies(&self, end: Duration) -> bool {
+        self.has_lost_disks(end) || self.cluster.nodes.iter().any(|life| life.was_cast_out_by(end))
     }
 
     fn violation(&self, rule: Rule, at: Moment, text: String) -> Violation {

@@ -72,11 +72,11 @@ impl<S: Storage> Node<S> {
         self.cx.out.level.has(Feature::KeptConditions)
     }
 
-    /// Whether this replica is the keeper among those that are near.
-    pub(crate) fn may_decide(&self, host: &Self) -> bool {
+    /// Whether this replica is the keeper among those that take part in this role.
+    pub(crate) fn may_decide(&self, host: &Self, role: KeeperRole) -> bool {
         let now = host.cx.now.mono;
-        let near = || self.rivals_for(KeeperRole::Conditions, now, host.links());
-        near().next().is_none() || self.claim_state(now, near()) == ClaimState::Held
+        let rivals = || self.rivals_for(role, now, host.links());
+        rivals().next().is_none() || self.claim_state(now, rivals()) == ClaimState::Held
     }
 
     /// Whether this replica has a grant of each other one, with its writes. Each of these lacks one of this replica then. So at most one
@@ -88,6 +88,15 @@ impl<S: Storage> Node<S> {
         };
         let members = membership.others().filter(|peer| peer.state <= MemberState::Down).map(|peer| &peer.id);
         !self.state().may_lack_keys() && members.chain(membership.other_replicas()).all(has_granted)
+    }
+
+    /// Whether each node that may give plain numbers is among the replicas that this node knows. A member that was removed may run
+    /// on with its grants. So may one with other rules, and the cluster of a restored backup.
+    pub(crate) fn knows_all_numberers(&self) -> bool {
+        let membership = &self.cx.membership;
+        let is_known =
+            |peer: &Member| peer.state == MemberState::Left || membership.takes_data_from(&peer.id);
+        !membership.awaits_former_members() && membership.others().all(is_known)
     }
 
     /// Whether a command for the keeper would wait for a far line: as a call to the first of the `holders`, or for a claim that no

@@ -14,7 +14,7 @@ use std::time::Duration;
 use rand::RngExt;
 
 use super::majority_writes::MajorityWrite;
-use crate::model::{Entry, Instant, Key, NodeId, Refusal, Reply, RequestId, Stamp};
+use crate::model::{Condition, Entry, Instant, Key, NamedRefusal, NodeId, Refusal, Reply, RequestId, Stamp};
 use crate::node::Node;
 use crate::protocol::Message;
 use crate::protocol::conflict::admission;
@@ -115,11 +115,19 @@ impl<S: Storage> Node<S> {
     /// Begins an attempt of the first write of a key that the node does not refuse, if there is one.
     fn reserve_next(&mut self, key: &Key) -> Result<(), StorageError> {
         while let Some(line) = self.sync.reserved_writes.lines.get(key) {
-            let (id, MajorityWrite { needed, ends_at, .. }) = line.writes[0];
+            let (id, MajorityWrite { needed, ends_at, ref condition, .. }) = line.writes[0];
+            // A replica with a collection has no row to send.
+            let over_collection = match condition {
+                Condition::None | Condition::Saw(_) => NamedRefusal::WrongType.into(),
+                _ => Refusal::Condition { found: None },
+            };
             let record = self.salvaged_recent(key)?;
             let floor = self.latest_stamp(key, &record)?.max(self.cx.replica.reservations.of(key));
             let is_full = !self.sync.reads.has_space();
-            let refusal = self.refuses(needed).or(admission::refuse_after(floor));
+            let refusal = self
+                .refuses(needed)
+                .or(admission::refuse_after(floor))
+                .or(self.collection_sight(key, &record)?.refusal(over_collection));
             if let Some(refusal) = refusal.or(is_full.then_some(Refusal::TooManyPending { limit: READS_MAX }))
             {
                 self.answer_first(key, Reply::Refused(refusal));

@@ -6,7 +6,7 @@
 //! - Some clock differs, and the peer's is needed to tell which one is wrong.
 //! - The last answer is old. This finds clocks that drift apart slowly.
 //!
-//! The results only inform operators. There is no timer, because probes wake a node often enough.
+//! The results inform operators, and keep a wrong clock from being the keeper's. There is no timer, because probes wake a node often enough.
 
 mod clocks;
 mod reasons;
@@ -244,6 +244,16 @@ impl Checkups {
             troubles.extend(wrong_clocks(&me.id, &leads, tolerance(cx)));
         }
         troubles
+    }
+
+    /// Whether most clocks disagree with that of this node.
+    pub fn is_own_clock_wrong<S>(&self, cx: &Context<S>) -> bool {
+        let leads = Vec::from_iter(self.peers.iter().filter_map(|(id, peer)| Some((id, peer.lead?))));
+        let me = &cx.membership.me().id;
+        let is_own = |it: &Trouble| it.member == *me && matches!(it.kind, TroubleKind::WrongClock(_));
+        !leads.is_empty()
+            && !self.has_stepped(cx.now)
+            && wrong_clocks(me, &leads, tolerance(cx)).iter().any(is_own)
     }
 
     fn has_stepped(&self, now: Now) -> bool {

@@ -2,6 +2,7 @@
 //! request, with the condition that its key is as the run has found it.
 
 use super::{KeyTransaction, TransactionSource};
+use crate::model::keeper::KeeperRole;
 use crate::model::steps::StepCondition;
 use crate::model::{Key, row};
 use crate::store::error::{Cause, StoreError};
@@ -13,7 +14,9 @@ impl KeyTransaction<'_> {
         if !self.store.has_majority_prefix(key) {
             return;
         }
-        self.is_conditional |= self.is_writing;
+        if self.is_writing {
+            self.condition_role = Some(KeeperRole::Queues);
+        }
         if matches!(self.source, TransactionSource::Blind) {
             self.missing.get_or_insert_default().insert(key.clone());
         }

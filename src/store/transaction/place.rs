@@ -27,7 +27,7 @@ impl KeyTransaction<'_> {
     /// Lets this run count only on the node that decides the conditions on all keys that it uses, whether it writes or not. A node
     /// that has not heard of a lock would otherwise release nothing.
     pub fn make_conditional(&mut self) {
-        self.is_conditional = true;
+        self.condition_role.get_or_insert(KeeperRole::Conditions);
     }
 
     /// A random number that stands for this process, if another node may give out numbers from this key at the same time.
@@ -73,10 +73,10 @@ impl KeyTransaction<'_> {
 
     /// Fails if another node has to decide this run.
     pub(super) fn check_conditions(&self) -> Result<(), StoreError> {
-        let (TransactionSource::Turn(reader), true) = (&self.source, self.is_conditional) else {
+        let (TransactionSource::Turn(reader), Some(role)) = (&self.source, self.condition_role) else {
             return Ok(());
         };
-        reader.undecided(&self.used).map_or(Ok(()), |key| Err(StoreError::undecided(key)))
+        reader.undecided(&self.used, role).map_or(Ok(()), |key| Err(StoreError::undecided(key, role)))
     }
 
     /// A run need not wait for an answer if it writes nothing, or if it pushes to each of its keys that is held.
@@ -102,7 +102,8 @@ impl KeyTransaction<'_> {
             (TransactionEnd::Missing(_), _) => None,
             (TransactionEnd::Failed(error), _) if error.detour().is_some() => {
                 let key = error.needs_keeper()?;
-                let is_for_condition = self.is_conditional && self.queues.is_empty()
+                let is_for_condition = self.condition_role == Some(KeeperRole::Conditions)
+                    && self.queues.is_empty()
                     || matches!(error.detour(), Some(Detour::Keeper(.., KeeperRole::Conditions)));
                 let role = if is_for_condition { KeeperRole::Conditions } else { KeeperRole::Queues };
                 Some(Detour::Keeper(key.clone(), used(), role))

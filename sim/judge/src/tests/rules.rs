@@ -226,7 +226,7 @@ fn no_id_is_given_twice_even_by_separated_nodes() {
     let add = |story: Story, node, id| story.redis(node, "XADD k * f v", Reply::Text(bytes(id)));
     let story = add(Story::lww().isolate(B), A, "7-0");
 
-    add(story.clone(), B, "7-1").redis(B, "XLEN k", Reply::Integer(1)).passes();
+    add(story.clone(), B, "7-1").settle().redis(B, "XLEN k", Reply::Integer(2)).passes();
     add(story.clone(), B, "7-0").breaks(Rule::UniqueNumbers);
     let job = || Action::Numbered(bytes("k"), bytes("1"));
     Story::lww().isolate(B).act(A, job()).act(B, job()).breaks(Rule::UniqueNumbers);

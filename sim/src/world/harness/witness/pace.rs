@@ -34,7 +34,8 @@ pub(in crate::world) fn settings_of(
     let (recovery_time, delivery_time) = if scenario.sites.are_used() { SITE_PACE } else { FAST_PACE };
     let bytes: usize = scenario.timeline.iter().map(|timed| bytes_of(&timed.step)).sum();
     let may_lag = bytes > BYTES_MAX || config.disk_size.is_some() || scenario.disks.past_starts > 0;
-    let has_earlier_release = scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Downgrade(_)));
+    let has_earlier_release = scenario.sets("max_cluster_level")
+        || scenario.timeline.iter().any(|timed| matches!(timed.step, Step::Downgrade(_)));
     Settings {
         nodes: scenario.all_nodes().cloned().collect(),
         policies: scenario
@@ -51,6 +52,7 @@ pub(in crate::world) fn settings_of(
             || scenario.disks.past_starts >= STARTS_KEPT
             || config.has_old_deletes,
         has_old_deletes: config.has_old_deletes,
+        may_split_votes: has_earlier_release,
         share_a_keeper: !scenario.sites.are_used() && !has_earlier_release,
         majority_prefixes: node.majority_prefixes.iter().map(|prefix| prefix.to_vec().into()).collect(),
         recovery_time,

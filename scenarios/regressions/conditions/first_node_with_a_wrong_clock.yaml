@@ -1,0 +1,11 @@
+about: >
+  The clock of the first node is two minutes behind. As the keeper, it would give the others' locks a deadline that has passed.
+
+cluster: { nodes: a b c, config: { redis_port: 6379 } }
+
+timeline:
+  - 5s skew a -2m
+  - 10s redis b SET lock bob NX PX 30000 is OK
+  - 10.5s redis b GET lock is bob
+  - 11s redis c SET lock cid NX PX 30000 is (nil)
+  - 12s heal
