@@ -468,10 +468,12 @@ pub fn compressed_zeros(bytes: usize) -> Vec<u8> {
 }
 
 fn reservation() -> impl Strategy<Value = Message> {
-    (0_u64..3, key(), stamp(), entries(), 0..4).prop_map(|(poll, key, stamp, entries, kind)| match kind {
-        0 => Message::Reserve(ReadRequest { poll, key }, stamp),
-        1 => Message::ReservedWrite(Repair { entries }, poll),
-        2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
-        _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
+    (0_u64..3, key(), stamp(), vec(entry(), 0..2), 0..4).prop_map(|(poll, key, stamp, entries, kind)| {
+        match kind {
+            0 => Message::Reserve(ReadRequest { poll, key }, stamp),
+            1 => Message::ReservedWrite(Repair { entries }, poll),
+            2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
+            _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
+        }
     })
 }
