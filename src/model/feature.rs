@@ -13,8 +13,10 @@ pub(crate) enum Feature {
     CheckedSectors,
     /// Messages have fields for the level, the state of a replica and a damaged row.
     MessageFields,
-    /// Writes that depend on a read run at a keeper, and reserve their timestamp if they ask for a majority.
+    /// Writes that depend on a read run at a keeper.
     KeptConditions,
+    /// Those that ask for a majority reserve their timestamp.
+    Reservations,
 }
 
 impl Feature {
@@ -25,7 +27,8 @@ impl Feature {
             | Feature::ValueVotes
             | Feature::CheckedSectors
             | Feature::MessageFields
-            | Feature::KeptConditions => ClusterLevel::ELEVENTH,
+            | Feature::KeptConditions
+            | Feature::Reservations => ClusterLevel::ELEVENTH,
         }
     }
 }

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use super::Node;
 use super::ack_wait::AckOptions;
-use crate::model::{Ack, Condition, Key, Mode, Refusal};
+use crate::model::{Ack, Condition, Feature, Key, Mode, Refusal};
 use crate::protocol::conflict::admission::can_reserve;
 use crate::protocol::membership::Copies;
 use crate::protocol::replica::Change;
@@ -28,7 +28,7 @@ impl<S: Storage> Node<S> {
         let (majority, asked) = (self.copies(Ack::Majority), self.copies(wanted.ack));
         let is_possible = usize::from(asked.nodes) <= self.cx.membership.count() || asked.is_majority;
         let timeout = if wanted.timeout.is_zero() { READ_PATIENCE } else { wanted.timeout };
-        (majority.nodes > 1 && is_possible && self.has_kept_conditions())
+        (majority.nodes > 1 && is_possible && self.cx.out.level.has(Feature::Reservations))
             .then_some((Copies { nodes: majority.nodes.max(asked.nodes), ..majority }, timeout))
     }
 
@@ -47,9 +47,11 @@ impl<S: Storage> Node<S> {
             _ if key.row_part().is_some() => "cannot be a collection",
             _ if is_step => "cannot be written in atomic steps, or together with other keys",
             _ if !can_reserve(self.cx.replica.policy(key)) => "needs the default policy",
-            _ if self.has_kept_conditions() => return None,
-            // A new node has yet to hear the level of its cluster.
-            _ if self.state().may_lack_keys() => return Some(Refusal::Mode(Mode::Syncing)),
+            _ if self.cx.out.level.has(Feature::Reservations) => return None,
+            // The level of a new node, or of a new cluster, is about to rise.
+            _ if self.state().may_lack_keys() || self.has_kept_conditions() => {
+                return Some(Refusal::Mode(Mode::Syncing));
+            }
             _ => "needs cluster level 11; finish the upgrade",
         };
         Some(Refusal::Policy(format!("a key under majority_prefixes {rule}").into()))

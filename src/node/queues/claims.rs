@@ -67,9 +67,12 @@ impl<S: Storage> Node<S> {
         })
     }
 
-    /// Whether the other members know that conditions run at a keeper.
+    /// Whether all members know that conditions run at a keeper. Those of a new cluster do before its level has risen.
     pub(crate) fn has_kept_conditions(&self) -> bool {
-        self.cx.out.level.has(Feature::KeptConditions)
+        let (needed, membership) = (Feature::KeptConditions.level(), &self.cx.membership);
+        let mut members =
+            membership.others().filter(|it| it.state <= MemberState::Down).chain([membership.me()]);
+        needed <= self.cx.out.level || members.all(|it| needed.number() <= it.protocol.max)
     }
 
     /// Whether this replica is the keeper among those that take part in this role.

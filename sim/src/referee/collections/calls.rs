@@ -9,7 +9,7 @@ use reknit::internals::storage::{Read, StorageError, rows};
 
 use super::content::{KeyContent, ModelElement};
 use super::pops::PopLedger;
-use super::redis::{ANY_ID, ModelRedis, keys_of, without_place};
+use super::redis::{ANY_ID, ModelRedis, NUMBER, keys_of, without_place};
 use crate::check::promises::{COST, MERGE, QUEUE};
 use crate::check::refusals::only_adds;
 use crate::check::{Finding, census};
@@ -94,7 +94,7 @@ impl Referee {
         // Of a worker's commands, only the pop counts.
         let commands = without_scripts(&commands[..commands.len() - usize::from(uses_item(commands))]);
         let commands = match &commands.concat()[..] {
-            [_, script, _, key] if script == NUMBER_SCRIPT => vec![vec!["INCR".to_owned(), key.clone()]],
+            [_, script, _, key] if script == NUMBER_SCRIPT => vec![vec![NUMBER.to_owned(), key.clone()]],
             _ => commands,
         };
         let names = commands.iter().flat_map(|words| keys_of(words));
@@ -393,7 +393,7 @@ fn takes_part(commands: &[Vec<String>], name: &String, content: &KeyContent) -> 
 
 /// Whether this is the id of a job with the number of a process in it. The judge checks that it is unique.
 fn is_own_id(commands: &[Vec<String>], told: &str) -> bool {
-    matches!(&commands.concat()[..], [name, key] if name == "INCR" && key.ends_with(":id"))
+    matches!(&commands.concat()[..], [name, key] if name == NUMBER && key.ends_with(":id"))
         && told.len() == 14
 }
 

@@ -25,6 +25,9 @@ pub(super) struct ModelRedis {
     pub drawn: usize,
 }
 
+/// Stands for the script that numbers a job.
+pub(super) const NUMBER: &str = "NUMBER";
+
 /// The type of the collection that a command is about.
 pub(crate) fn kind_of(command: &str) -> Option<CollectionKind> {
     Some(match command.to_uppercase().as_bytes() {
@@ -119,6 +122,16 @@ impl ModelRedis {
             ("DEL", []) => {
                 *content = KeyContent::default();
                 Integer(exists.into())
+            }
+            (NUMBER, []) if !exists || is_string => {
+                let (old, deadline) = content.string.take().unwrap_or((bytes("0"), None));
+                let sum = str::from_utf8(&old).ok()?.parse::<i64>().ok()?.checked_add(1)?;
+                content.string = Some((bytes(&sum.to_string()), deadline));
+                Integer(sum)
+            }
+            ("SET", [_, "NX", ..]) if exists => Null,
+            ("SET", [value, "NX", options @ ..]) => {
+                return self.of_any_type(name, key, &[&[*value], options].concat());
             }
             ("SET", [value] | [value, "PX", _]) => {
                 let time = rest.get(2).map(|time| time.parse::<u32>()).transpose().ok()?;
