@@ -16,7 +16,7 @@ timeline:
   - 14s put x till/1 sold expect 200
   - 15s redis y HSET cart tea 1 is 1
   - 16s get y till/1 is sold
-  - 20s restart old
+  - 50s restart old
 
 check:
   - get everywhere price is real
