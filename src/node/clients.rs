@@ -289,7 +289,8 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         if let Some((needed, timeout)) = self.reservation_for(&key, condition, &wanted) {
-            let (condition, ends_at) = (condition.clone(), self.cx.now.mono + timeout);
+            let condition = condition.clone();
+            let ends_at = self.cx.now.mono + timeout;
             return self.begin_reserved_write(id, MajorityWrite { key, condition, change, needed, ends_at });
         }
         let is_majority =

@@ -25,7 +25,8 @@ impl<S: Storage> Node<S> {
         if !is_asked || key.row_part().is_some() || !can_reserve(self.cx.replica.policy(key)) {
             return None;
         }
-        let (majority, asked) = (self.copies(Ack::Majority), self.copies(wanted.ack));
+        let majority = self.copies(Ack::Majority);
+        let asked = self.copies(wanted.ack);
         let is_possible = usize::from(asked.nodes) <= self.cx.membership.count() || asked.is_majority;
         let timeout = if wanted.timeout.is_zero() { READ_PATIENCE } else { wanted.timeout };
         (majority.nodes > 1 && is_possible && self.cx.out.level.has(Feature::Reservations))

@@ -69,7 +69,8 @@ impl<S: Storage> Node<S> {
 
     /// Whether all members know that conditions run at a keeper. Those of a new cluster do before its level has risen.
     pub(crate) fn has_kept_conditions(&self) -> bool {
-        let (needed, membership) = (Feature::KeptConditions.level(), &self.cx.membership);
+        let needed = Feature::KeptConditions.level();
+        let membership = &self.cx.membership;
         let mut members =
             membership.others().filter(|it| it.state <= MemberState::Down).chain([membership.me()]);
         needed <= self.cx.out.level || members.all(|it| needed.number() <= it.protocol.max)

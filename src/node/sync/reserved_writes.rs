@@ -99,7 +99,8 @@ impl<S: Storage> Node<S> {
         id: RequestId,
         write: MajorityWrite,
     ) -> Result<(), StorageError> {
-        let (all, key) = (&mut self.sync.reserved_writes, write.key.clone());
+        let all = &mut self.sync.reserved_writes;
+        let key = write.key.clone();
         if all.count >= WAITING_MAX {
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit: WAITING_MAX }));
             return Ok(());
@@ -133,7 +134,8 @@ impl<S: Storage> Node<S> {
                 self.answer_first(key, Reply::Refused(refusal));
                 continue;
             }
-            let (peers, cx) = (self.open_peers(), &mut self.cx);
+            let peers = self.open_peers();
+            let cx = &mut self.cx;
             let stamp = cx.replica.issue_stamp(cx.now, floor);
             let purpose = RowPurpose::Read { id: Some(id), needed, ends_at, reserves: Some(stamp) };
             let attempt = Reservation { stamp, poll: self.sync.reads.open(cx, key.clone(), purpose, peers) };
@@ -202,7 +204,8 @@ impl<S: Storage> Node<S> {
     }
 
     fn send_reserved_write(&mut self, key: &Key) {
-        let (mut peers, cx) = (self.open_peers(), &mut self.cx);
+        let mut peers = self.open_peers();
+        let cx = &mut self.cx;
         let WriteStage::Confirming(stored) = &mut self.sync.reserved_writes.line(key).stage else { return };
         // A peer that knew another quorum may know this one by now.
         let is_final = |answer: &Option<u64>| answer.is_none_or(|quorum| quorum == stored.quorum);
@@ -223,7 +226,8 @@ impl<S: Storage> Node<S> {
         state: ReservationState,
     ) -> Result<(), StorageError> {
         let Some(key) = self.sync.reserved_writes.by_poll.get(&poll).cloned() else { return Ok(()) };
-        let (cx, line) = (&mut self.cx, self.sync.reserved_writes.line(&key));
+        let cx = &mut self.cx;
+        let line = self.sync.reserved_writes.line(&key);
         let (stored, (_, write)) = match (&mut line.stage, state) {
             (WriteStage::Confirming(stored), _) => (stored, &line.writes[0]),
             (_, ReservationState::Overtaken(stamp)) => {
@@ -234,7 +238,9 @@ impl<S: Storage> Node<S> {
             (_, ReservationState::Fulfilled) => return Ok(()),
         };
         stored.peers.on_answer(from, (state == ReservationState::Fulfilled).then_some(quorum));
-        let (confirmed, own, asked) = (stored.confirmations(), cx.membership.quorum(), write.needed.nodes);
+        let confirmed = stored.confirmations();
+        let own = cx.membership.quorum();
+        let asked = write.needed.nodes;
         let (id, acked) = (stored.entry.version.id(), u16::try_from(confirmed.len() + 1).unwrap_or(u16::MAX));
         let refusals = stored.peers.answers.len() - confirmed.len();
         if own.digest != stored.quorum || cx.membership.count() < usize::from(asked) + refusals {
