@@ -67,7 +67,8 @@ pub mod model {
         Dot, DotSet, Edit, EditKind, Entry, Instant, Key, KeyError, Labels, Lifetime, Member, MemberState,
         MemberView, Mode, NodeId, Now, Origin, Parent, PartitionId, Placement, PlacementRule, Policies,
         Policy, ProtocolRange, QuorumState, Refusal, Reply, Request, RequestId, Retired, Row, SideNote,
-        Stamp, Status, Strategy, Token, Trouble, TroubleKind, Version, VersionId, VersionVector, WallTime,
+        Stamp, Status, Strategy, TimeBase, Token, Trouble, TroubleKind, Version, VersionId, VersionVector,
+        WallTime,
     };
     pub mod collection {
         pub use crate::model::collection::CollectionKind;

@@ -7,9 +7,9 @@
   edits:
     - file: src/protocol/checkups/mod.rs
       find: |
-        Duration::from_millis(now.wall.0.abs_diff(expected.0)) > CLOCK_NOISE
+        now.wall.0.abs_diff(expected.0) > TIME_SLACK_MILLIS
       replace: |
-        !IS_ON && Duration::from_millis(now.wall.0.abs_diff(expected.0)) > CLOCK_NOISE
+        !IS_ON && now.wall.0.abs_diff(expected.0) > TIME_SLACK_MILLIS
 
 - id: damage-untold
   class: hard
@@ -21,3 +21,58 @@
         damage: self.damage,
       replace: |
         damage: if IS_ON { RowDamage::default() } else { self.damage },
+
+- id: time-never-moves
+  class: hard
+  scenario: wrong_clock_follows_its_cluster
+  effect: A node compares its clock with the others, but goes by its own.
+  edits:
+    - file: src/protocol/checkups/time_vote.rs
+      find: |
+        let wanted = if is_own_clock_right {
+      replace: |
+        let wanted = if IS_ON || is_own_clock_right {
+
+- id: time-follows-a-step
+  class: hard
+  scenario: wrong_clock_follows_its_cluster
+  effect: A node that is cut off follows a step of its clock.
+  edits:
+    - file: src/protocol/checkups/own_time.rs
+      find: |
+        if !self.is_checked && is_possible(clock.wall) {
+      replace: |
+        if (!self.is_checked || IS_ON && self.correction() != 0 && self.is_doubted()) && is_possible(clock.wall) {
+
+- id: shops-vote
+  class: hard
+  scenario: shops_from_one_image
+  effect: All clocks have a vote, so shops from one image move the time of their hub.
+  edits:
+    - file: src/protocol/checkups/time_vote.rs
+      find: |
+        false => it.facts.is_server ||
+      replace: |
+        false => IS_ON || it.facts.is_server ||
+
+- id: absent-servers-abstain
+  class: hard
+  scenario: two_wrong_clocks_of_five
+  effect: Servers that are down do not count, so two wrong clocks of five can have a majority.
+  edits:
+    - file: src/protocol/checkups/time_vote.rs
+      find: |
+        let count = voters.len() + absent;
+      replace: |
+        let count = voters.len() + if IS_ON { 0 } else { absent };
+
+- id: single-voter-leads
+  class: hard
+  scenario: only_synchronized_clock_leaps
+  effect: A steady node follows the only synchronized clock, however far that leaps.
+  edits:
+    - file: src/protocol/checkups/time_vote.rs
+      find: |
+        self.me.is_steady() &&
+      replace: |
+        !IS_ON && self.me.is_steady() &&

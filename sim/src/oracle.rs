@@ -258,6 +258,7 @@ impl Oracle {
             | Message::Call(_)
             | Message::Claim(_)
             | Message::Checkup(_)
+            | Message::TimedCheckup(..)
             | Message::Ping(_)
             | Message::Pong(_)
             | Message::Refuse(_)

@@ -44,7 +44,7 @@ pub struct Health {
 pub async fn health(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
     let Examination { status, members, .. } = Examination::of(&state).await?;
     let around = surroundings(&state, &members).await?;
-    let Verdict { level, text, .. } = judge(&status, &members, &around, state.app.clock.now().wall);
+    let Verdict { level, text, .. } = judge(&status, &members, &around, state.store.now());
     let Status { me, member_count, disk_full, refused, .. } = status;
     // Probes also answer while the node reopens its disk. A member that is down is no reason to call this node syncing.
     let is_behind = state.store.is_behind().unwrap_or(false);
@@ -82,7 +82,7 @@ impl Examination {
                 certificates.push(CertificateExpiry { member: member.id.clone(), role, end });
             }
         }
-        let now = state.app.clock.now().wall;
+        let now = state.store.now();
         status.troubles.extend(certificates.iter().filter_map(|certificate| certificate.trouble(now)));
         Ok(Examination { status, members, certificates })
     }
@@ -273,7 +273,7 @@ pub struct LastSession {
 pub async fn status(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
     let Examination { status, members, .. } = Examination::of(&state).await?;
     let around = surroundings(&state, &members).await?;
-    let verdict = judge(&status, &members, &around, state.app.clock.now().wall);
+    let verdict = judge(&status, &members, &around, state.store.now());
     let Usage { keys, disk_bytes, memory_bytes } = state.blocking(|state| Ok(Usage::read(state))).await?;
     let unsent = status.unsent_count();
     let peers = status.peers.into_iter();

@@ -22,6 +22,8 @@ const DIFFERENT: &[&str] = &[
 ];
 /// Tests of the data on one node's disk.
 const OWN_DISK: &[&str] = &[
+    // It counts the looks of one run at the clock, and a script that goes to its keeper has two runs.
+    "a_script_that_changes_further_keys",
     "orphaned_versions",
     "the_digest_",
     "a_backup_is_complete",

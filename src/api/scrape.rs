@@ -82,7 +82,7 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
         };
         let found = Examination::of(&state).await?;
         let around = surroundings(&state, &found.members).await?;
-        let verdict = judge(&found.status, &found.members, &around, state.app.clock.now().wall);
+        let verdict = judge(&found.status, &found.members, &around, state.store.now());
         Ok::<_, Problem>((found, verdict.level, partitions))
     };
     let node = timeout(PROBE_TIMEOUT, node).await.ok().and_then(Result::ok);
@@ -213,7 +213,10 @@ fn register_troubles(registry: &mut Registry, found: &Examination) {
     for Trouble { member, kind } in &found.status.troubles {
         let member = member.to_string();
         problems.get_or_create(&TroubleLabels { kind: trouble_name(*kind), member: member.clone() }).set(1);
-        if let TroubleKind::WrongClock(lead) | TroubleKind::DisputedClock(lead) = kind {
+        if let TroubleKind::WrongClock(lead)
+        | TroubleKind::CorrectedClock(lead)
+        | TroubleKind::DisputedClock(lead) = kind
+        {
             offsets.get_or_create(&MemberLabel { member }).set(*lead as f64 / 1000.0);
         }
     }

@@ -22,6 +22,7 @@ use super::{ApiState, App, Info, SharedReader, Tokens};
 use crate::driver::tokio_world::{ClusterCredentials, ClusterIdentity, StorageMetrics};
 use crate::driver::{self, Clock, DurableNotifier, Mailbox, Network, TurnObserver};
 use crate::http::server::{ConnectionInfo, ConnectionMetrics, RequestHandler, RequestLimits};
+use crate::model::TimeBase;
 use crate::model::{
     Address, Dot, Entry, Instant, Key, Member, MemberState, Mode, NodeId, Now, Origin, Placement, Policies,
     Stamp, Version, WallTime,
@@ -98,6 +99,10 @@ impl Network for NoNetwork {
 pub struct NotifyingObserver(DurableNotifier);
 
 impl TurnObserver for NotifyingObserver {
+    fn set_time_base(&mut self, base: TimeBase) {
+        self.0.set_time_base(base);
+    }
+
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
         self.0.turn_persisted(now, outputs);
         None

@@ -24,7 +24,8 @@ pub(crate) async fn log_troubles(state: Arc<ApiState>) {
             // A node that cannot answer logs its own reason.
             let Ok(found) = Examination::of(&state).await else { continue };
             let now = state.app.clock.now();
-            let text = |trouble: &Trouble| trouble_text(trouble, &found.status, &found.members, now.wall);
+            let text =
+                |trouble: &Trouble| trouble_text(trouble, &found.status, &found.members, state.store.now());
             for event in log.follow(&found.status.troubles, now.mono, text) {
                 let (node, Event { name, text, .. }) = (&state.app.info.id, &event);
                 match event.level {

@@ -12,13 +12,13 @@ const EXPIRY_WARNING: Duration = Duration::from_secs(14 * 86_400);
 
 /// Defines the name of each kind, and the list of all names.
 macro_rules! names {
-    ($($kind:ident $name:literal,)+) => {
+    ($($($kind:ident)|+ $name:literal,)+) => {
         pub(super) const TROUBLE_NAMES: &[&str] = &[$($name),+];
 
         /// The event in the log, and the label `kind` of the metric `reknit_problems`.
         pub(super) fn trouble_name(kind: TroubleKind) -> &'static str {
             match kind {
-                $(TroubleKind::$kind { .. } => $name,)+
+                $($(TroubleKind::$kind { .. })|+ => $name,)+
             }
         }
     };
@@ -28,7 +28,7 @@ names! {
     CorruptRecords "records-corrupt",
     LostRecords "records-lost",
     MissingRows "rows-unrepaired",
-    WrongClock "clock-wrong",
+    WrongClock | CorrectedClock "clock-wrong",
     DisputedClock "clock-disputed",
     OtherSettings "settings-differ",
     OtherLevel "level-differs",
@@ -96,6 +96,11 @@ pub(super) fn trouble_text(
                 lead_text(lead)
             )
         }
+        TroubleKind::CorrectedClock(lead) => format!(
+            "the clock of {who} is {} the time of the cluster, so the node goes by that time; correct the clock, as with NTP, \
+             because the node would follow it after a start without its peers",
+            lead_text(lead)
+        ),
         TroubleKind::DisputedClock(lead) => format!(
             "the clock of {id} is {} that of this node ({}), and no majority of clocks tells which one is wrong; \
              compare both with the true time, and correct it, as with NTP",

@@ -2,11 +2,14 @@
 
 use std::sync::Arc;
 
+use crate::model::TimeBase;
+use crate::model::WallTime;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Instant, NodeId, Now, Placement};
 use crate::node::{Flushed, Input, Node, Pulse, Settings, StateMachine};
 use crate::partitioned::{PartitionedNode, PlacementSettings};
 use crate::protocol::link::{LinkView, Switch};
+use crate::storage::rows;
 use crate::storage::split::apply_rules;
 use crate::storage::{Storage, StorageError};
 
@@ -38,16 +41,21 @@ impl<S: Storage> AssembledNode<S> {
         settings: Settings,
         placement: Option<PlacementSettings>,
         rng: [u8; 32],
-        now: Now,
+        clock: Now,
     ) -> Result<Self, StorageError> {
-        Ok(match placement {
+        let stored = rows::identity(&store)?.map_or(0, |identity| identity.high_water.millis);
+        let base = TimeBase::at_start(clock, WallTime(stored));
+        let now = base.time_at(clock);
+        let mut opened = match placement {
             None => {
                 // Refuses data that belongs to placement rules.
                 apply_rules(&mut store, &Placement::default())?;
                 Self::Whole(Box::new(Node::open(store, settings, rng, now)?))
             }
             Some(own) => Self::Partitioned(Box::new(PartitionedNode::open(store, settings, own, rng, now)?)),
-        })
+        };
+        either!(&mut opened, node => node.begin_time(clock, base));
+        Ok(opened)
     }
 }
 
@@ -98,6 +106,14 @@ impl<S: Storage> StateMachine for AssembledNode<S> {
 
     fn is_turn_long(&self) -> bool {
         either!(self, node => node.is_turn_long())
+    }
+
+    fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
+        either!(self, node => StateMachine::read_clock(&mut **node, clock, is_synchronized))
+    }
+
+    fn time_base(&self) -> TimeBase {
+        either!(self, node => StateMachine::time_base(&**node))
     }
 
     fn sync_time(&self) -> std::time::Duration {

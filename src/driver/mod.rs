@@ -15,9 +15,12 @@ mod storage_metrics;
 pub mod tokio_world;
 
 use std::collections::VecDeque;
+use std::num::NonZeroU64;
 use std::pin::Pin;
+use std::sync::atomic::{AtomicU64, Ordering};
 use std::sync::{Arc, Mutex, MutexGuard};
 
+use crate::model::TimeBase;
 use reknit_actor::parts;
 use tokio::sync::{mpsc, watch};
 
@@ -51,11 +54,13 @@ pub fn mailbox() -> (Mailbox, mpsc::Receiver<RequestEnvelope>) {
 /// Maximum number of events that are kept for clients.
 pub const EVENTS_KEPT_MAX: usize = 1024;
 
-/// Wakes readers after each durable turn, and keeps the latest events of the node. Cheap to clone.
+/// Wakes readers after each durable turn, and keeps the time and the latest events of the node. Cheap to clone.
 #[derive(Clone, Debug, Default)]
 pub struct DurableNotifier {
     turns: watch::Sender<u64>,
     kept: Arc<Mutex<Kept>>,
+    /// The [`TimeBase`] of the node, or 0.
+    time_base: Arc<AtomicU64>,
 }
 
 /// An event with the time at which the node reported it.
@@ -107,9 +112,19 @@ impl DurableNotifier {
         self.turns.send_modify(|turns| *turns += 1);
     }
 
+    /// The node's time has this base from now on.
+    pub fn set_time_base(&self, base: TimeBase) {
+        self.time_base.store(base.0.map_or(0, NonZeroU64::get), Ordering::Relaxed);
+    }
+
+    /// The time of the node when the machine's clocks show this.
+    pub fn time_at(&self, clock: Now) -> Now {
+        TimeBase(NonZeroU64::new(self.time_base.load(Ordering::Relaxed))).time_at(clock)
+    }
+
     /// Reports an event that does not come from the node itself, such as a refused connection.
     pub fn report(&self, now: Now, event: Event) {
-        self.kept().add(ReportedEvent { at: now.wall, event });
+        self.kept().add(ReportedEvent { at: self.time_at(now).wall, event });
         // Wakes the clients that follow the events.
         self.turns.send_modify(|turns| *turns += 1);
     }

@@ -13,7 +13,7 @@ use reknit_actor::parts::{self, Emitted, ReplyBatch, Turns};
 use tokio::sync::mpsc;
 
 use super::{Clock, LoopEnd, Network, RequestEnvelope};
-use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
+use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, TimeBase};
 use crate::node::{Event, Input, Level, Output, Pulse, RequestQueue, StateMachine};
 use crate::protocol::link::{LinkFrame, Notary, Switch};
 use crate::protocol::wire::codec::{self, Assembler, WireError};
@@ -31,6 +31,14 @@ const IDLE_PULSE_FACTOR: u32 = 20;
 pub trait TurnObserver: Send {
     /// A turn begins with these inputs.
     fn turn(&mut self, _now: Now, _inputs: &[Input]) {}
+
+    /// Whether the kernel says that a service such as NTP sets the wall clock.
+    fn is_clock_synchronized(&mut self, _now: Instant) -> bool {
+        false
+    }
+
+    /// The node's time has this base from now on.
+    fn set_time_base(&mut self, _base: TimeBase) {}
 
     /// The turn is durable, and its outputs come next. `Some(n)` simulates a power failure after `n` outputs.
     fn before_outputs(&mut self, _now: Now, _outputs: &[Output]) -> Option<usize> {
@@ -94,6 +102,8 @@ struct DrivenNode<'a, N> {
     requests: RequestQueue,
     /// The time and the interval of the observer's pulse.
     last_pulse: (Instant, Duration),
+    /// The base that the observer has.
+    time_base: Option<TimeBase>,
 }
 
 #[derive(Default)]
@@ -117,6 +127,14 @@ impl<'a, N: StateMachine> DrivenNode<'a, N> {
             packets: Vec::new(),
             requests: RequestQueue::default(),
             last_pulse: Default::default(),
+            time_base: None,
+        }
+    }
+
+    fn share_time_base(&mut self) {
+        let base = self.node.time_base();
+        if self.time_base.replace(base) != Some(base) {
+            self.observer.set_time_base(base);
         }
     }
 
@@ -220,12 +238,15 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
         }
     }
 
-    fn turn(&mut self, now: Now, mut inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
+    fn turn(&mut self, clock: Now, mut inputs: Vec<Input>) -> Result<(Duration, Vec<Output>), StorageError> {
+        let now = self.node.read_clock(clock, self.observer.is_clock_synchronized(clock.mono));
+        self.share_time_base();
         self.run_switch(now, &mut inputs);
         self.renew_pulse(now.mono, &inputs);
         self.observer.turn(now, &inputs);
         self.requests.run_turn(self.node, now, inputs)?;
         let flushed = self.node.flush(now)?;
+        self.share_time_base();
         debug_assert!(
             flushed.outputs.contains(&Output::Stop) || self.node.next_wakeup().is_none_or(|at| at > now.mono),
             "every timer that was due has fired"
@@ -242,7 +263,7 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
     }
 
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
-        self.observer.before_outputs(now, outputs)
+        self.observer.before_outputs(self.node.time_base().time_at(now), outputs)
     }
 
     fn emit(&mut self, output: Output, network: &mut dyn Network) -> Emitted<Reply> {

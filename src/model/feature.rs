@@ -17,6 +17,8 @@ pub(crate) enum Feature {
     KeptConditions,
     /// Those that ask for a majority reserve their timestamp.
     Reservations,
+    /// Checkups carry what nodes need to agree on the time.
+    OneTime,
 }
 
 impl Feature {
@@ -28,7 +30,8 @@ impl Feature {
             | Feature::CheckedSectors
             | Feature::MessageFields
             | Feature::KeptConditions
-            | Feature::Reservations => ClusterLevel::ELEVENTH,
+            | Feature::Reservations
+            | Feature::OneTime => ClusterLevel::ELEVENTH,
         }
     }
 }

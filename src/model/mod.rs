@@ -48,6 +48,7 @@ mod trouble;
 #[doc(hidden)]
 pub mod turn_budget;
 pub mod version;
+pub(crate) mod time_base;
 mod write_clock;
 
 pub use amount::Amount;
@@ -79,6 +80,7 @@ pub use row::Row;
 pub(crate) use status::PeerDistance;
 pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};
 pub use time::{Instant, Now, Stamp, WallTime};
+pub use time_base::TimeBase;
 pub use timing::Timing;
 pub(crate) use trouble::RowDamage;
 pub use trouble::{CertificateRole, Trouble, TroubleKind};

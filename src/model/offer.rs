@@ -67,7 +67,7 @@ pub enum Burden {
     /// Nobody can dial it.
     NoAddress,
     Metered,
-    /// It is full or read-only, lacks data, or has a clock that would give wrong deadlines.
+    /// It is full, read-only, or lacks data.
     Unfit,
 }
 
@@ -80,7 +80,7 @@ impl Burden {
             Burden::BehindHub => "is behind a hub",
             Burden::NoAddress => "only dials out",
             Burden::Metered => "is metered",
-            Burden::Unfit => "is full, read-only or copying, or has a wrong clock",
+            Burden::Unfit => "is full, read-only or copying",
         }
     }
 }

@@ -26,6 +26,8 @@ pub enum TroubleKind {
     MissingRows,
     /// The clock is this many milliseconds ahead of those of most members; negative if it is behind.
     WrongClock(i64),
+    /// The clock is this many milliseconds ahead of the time of the cluster, by which its node goes.
+    CorrectedClock(i64),
     /// The clock is this many milliseconds ahead of this node's, and no majority tells which one is wrong.
     DisputedClock(i64),
     /// The member has other policies or placement rules than this node.

@@ -3,9 +3,11 @@
 use std::ops::Bound;
 
 use super::Node;
-use crate::model::{Dot, Instant, Member, MemberState, NodeId, Now, RowDamage, Trouble, TroubleKind};
+use crate::model::{
+    Dot, Feature, Instant, Member, MemberState, NodeId, Now, RowDamage, TimeBase, Trouble, TroubleKind,
+};
 use crate::protocol::checkups::Checkups;
-use crate::protocol::wire::message::{CheckupNote, Handshake};
+use crate::protocol::wire::message::{CheckupNote, ClockFacts, Handshake};
 use crate::storage::{Read, Storage, StorageError, rows};
 
 #[derive(Debug)]
@@ -30,10 +32,35 @@ impl HealthPart {
 }
 
 impl<S: Storage> Node<S> {
-    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote) {
+    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote, facts: Option<ClockFacts>) {
+        self.follow_time_support();
         if let Some(checkups) = &mut self.health.checkups {
-            checkups.on_note(&mut self.cx, from, note);
+            checkups.on_note(&mut self.cx, from, note, facts);
         }
+    }
+
+    /// See [`StateMachine::read_clock`](super::StateMachine::read_clock).
+    pub(crate) fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
+        self.health.checkups.as_mut().map_or(clock, |checkups| checkups.read_clock(clock, is_synchronized))
+    }
+
+    pub(crate) fn time_base(&self) -> TimeBase {
+        self.health.checkups.as_ref().map(Checkups::time_base).unwrap_or_default()
+    }
+
+    /// The node was opened with these clocks, at the time that this base gives for them.
+    pub(crate) fn begin_time(&mut self, clock: Now, base: TimeBase) {
+        self.health.checkups.iter_mut().for_each(|checkups| checkups.begin_time(clock, base));
+    }
+
+    pub(super) fn compare_time_with(&mut self, peer: &NodeId) {
+        self.follow_time_support();
+        self.health.checkups.iter_mut().for_each(|checkups| checkups.on_met(&self.cx, peer));
+    }
+
+    fn follow_time_support(&mut self) {
+        let can_all = !self.settings.is_partition && self.do_all_support(Feature::OneTime);
+        self.health.checkups.iter_mut().for_each(|checkups| checkups.set_keeps_time(can_all));
     }
 
     pub(super) fn check_handshake(&mut self, from: &NodeId, handshake: &Handshake) {
@@ -50,18 +77,21 @@ impl<S: Storage> Node<S> {
         }
     }
 
-    pub(super) fn has_wrong_clock(&self) -> bool {
-        self.health.checkups.as_ref().is_some_and(|checkups| checkups.is_own_clock_wrong(&self.cx))
-    }
-
     pub(crate) fn is_checkup_due(&self, now: Instant) -> bool {
         self.health.checkups.as_ref().is_some_and(|checkups| checkups.is_due(now))
     }
 
     pub(super) fn run_checkups(&mut self) -> Result<(), StorageError> {
+        if self.health.checkups.as_mut().is_some_and(Checkups::take_move) {
+            // The peers still have the former time of this node from its handshakes.
+            for peer in self.cx.membership.reachable() {
+                self.handshakes.refresh(&mut self.cx, &peer);
+            }
+        }
         if !self.is_checkup_due(self.cx.now.mono) {
             return Ok(());
         }
+        self.follow_time_support();
         let damage = self.all_damage()?;
         if let Some(checkups) = &mut self.health.checkups {
             checkups.look(&mut self.cx, damage);

@@ -42,6 +42,7 @@ use rand_chacha::ChaCha8Rng;
 
 use self::gossip::identity::{first_record, start_run};
 use crate::collections::CollectionIndex;
+use crate::model::TimeBase;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{Instant, MemberState, NodeId, Now};
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
@@ -119,6 +120,14 @@ impl<S: Storage> StateMachine for Node<S> {
 
     fn is_turn_long(&self) -> bool {
         self.cx.store.is_turn_long()
+    }
+
+    fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
+        Node::read_clock(self, clock, is_synchronized)
+    }
+
+    fn time_base(&self) -> TimeBase {
+        Node::time_base(self)
     }
 
     fn sync_time(&self) -> Duration {

@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::pulse::Pulse;
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId};
+use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, TimeBase};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::outbox::Event;
@@ -50,6 +50,12 @@ pub trait StateMachine {
     fn pulse(&self, _switch: Option<&Switch>) -> Option<Pulse> {
         None
     }
+
+    /// Takes the machine's clocks at the start of a turn, and returns the time for that turn. The node's cluster may have corrected it.
+    fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now;
+
+    /// The base of that time, for those who need it between two turns.
+    fn time_base(&self) -> TimeBase;
 
     /// Handles one input.
     ///

@@ -35,6 +35,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 pub(crate) use self::replies::common_prefix;
+use crate::model::TimeBase;
 use crate::model::turn_budget::TurnBudget;
 use crate::model::{
     Candidate, ClusterLevel, Instant, Labels, MemberState, NodeId, Now, PartitionId, Placement, QuorumState,
@@ -444,6 +445,13 @@ impl<S: Storage> PartitionedNode<S> {
     }
 }
 
+impl<S: Storage> PartitionedNode<S> {
+    /// See [`Node::begin_time`].
+    pub(crate) fn begin_time(&mut self, clock: Now, base: TimeBase) {
+        self.main.begin_time(clock, base);
+    }
+}
+
 impl<S: Storage> StateMachine for PartitionedNode<S> {
     fn id(&self) -> &NodeId {
         self.main.id()
@@ -467,6 +475,14 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
 
     fn is_turn_long(&self) -> bool {
         self.store().is_turn_long()
+    }
+
+    fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
+        self.main.read_clock(clock, is_synchronized)
+    }
+
+    fn time_base(&self) -> TimeBase {
+        self.main.time_base()
     }
 
     fn sync_time(&self) -> std::time::Duration {

@@ -403,9 +403,9 @@ impl Store {
         self.0.clock.sleep_until(Some(self.0.clock.now().mono + time))
     }
 
-    /// The time of the wall clock.
+    /// The time of the node.
     pub(crate) fn now(&self) -> WallTime {
-        self.0.clock.now().wall
+        self.0.notifier.time_at(self.0.clock.now()).wall
     }
 
     pub(crate) fn policy(&self, key: &Key) -> Policy {

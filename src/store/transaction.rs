@@ -347,9 +347,10 @@ impl<'a> KeyTransaction<'a> {
             now.dots.iter().flatten().any(|dot| mark.dots.as_ref().is_some_and(|dots| !dots.contains(dot)));
         let has_same_rest = match mark.changed_at {
             Some(end) if end & ABSENT_SINCE != 0 => {
+                let since = mark.deadlines.first().copied().flatten();
                 now.changed_at.is_none()
-                    && !self.may_have_had_elements(key, end & !ABSENT_SINCE)?
-                    && !self.has_collected_since(key, mark.deadlines.first().copied().flatten())?
+                    && !self.may_have_had_elements(key, end & !ABSENT_SINCE, since)?
+                    && !self.has_collected_since(key, since)?
             }
             changed_at => now.changed_at == changed_at && now.deadlines == mark.deadlines,
         };
@@ -363,7 +364,14 @@ impl<'a> KeyTransaction<'a> {
     }
 
     /// Whether an element of a key was written after a place of the change log. An emptied collection leaves only its tombstones.
-    fn may_have_had_elements(&mut self, key: &Key, after: u64) -> Result<bool, StoreError> {
+    ///
+    /// Those of a large removal are written late. They keep the timestamps of their elements, which were gone before the time `since`.
+    fn may_have_had_elements(
+        &mut self,
+        key: &Key,
+        after: u64,
+        since: Option<WallTime>,
+    ) -> Result<bool, StoreError> {
         let look = |rows: &dyn Read| {
             let (first, end) = (key.head(), key.row(u8::MAX, &[]));
             let range = (Bound::Included(first.as_bytes()), Bound::Excluded(end.as_bytes()));
@@ -372,7 +380,14 @@ impl<'a> KeyTransaction<'a> {
             }
             let later = rows::log_entries(rows, after, WATCHED_CHANGES_MAX)?;
             let is_own = |row: &Key| row.element().is_some() && row.owner().as_ref() == Some(key);
-            Ok(later.len() == WATCHED_CHANGES_MAX || later.iter().any(|entry| is_own(&entry.key)))
+            let was_gone = |it: &Version| it.tombstone && Some(WallTime(it.stamp.millis)) < since;
+            for entry in later.iter().filter(|entry| is_own(&entry.key)) {
+                let record = rows::record(rows, &entry.key)?;
+                if !record.is_sound() || !record.versions().iter().all(was_gone) {
+                    return Ok(true);
+                }
+            }
+            Ok(later.len() == WATCHED_CHANGES_MAX)
         };
         Ok(self.with_rows(key, look)?.unwrap_or(true))
     }

@@ -1,10 +1,10 @@
-//! Conditions of clients at several nodes, with and without a majority.
+//! Conditions and deadlines of clients at several nodes, with and without a majority.
 
 use futures_util::future::join_all;
 
 use super::tests::config;
 use super::*;
-use crate::redis::tests::ask_store;
+use crate::redis::tests::{ask_session, ask_store};
 use crate::store::{Mutation, StoreErrorKind};
 
 const SECOND: Duration = Duration::from_secs(1);
@@ -104,4 +104,45 @@ fn a_condition_for_a_majority_fails_at_once_on_a_collection() {
     let mutation = Mutation::put("leader", "bob").if_absent().on_majority();
     let error = cluster.run(cluster.store(1).apply([mutation])).unwrap_err();
     assert_eq!(error.kind(), StoreErrorKind::ConditionFailed);
+}
+
+#[test]
+fn a_watch_outlasts_the_tombstones_of_an_earlier_removal_but_no_new_element() {
+    let cluster = TestCluster::new(1, 3, &config(&[]));
+    let items = Vec::from_iter((0..3000).map(|number| number.to_string())).join(" ");
+    for (node, between, expected) in
+        [(0, "PING", "*1 :1"), (2, "PING", "*1 :2"), (2, "RPUSH l x | LPOP l", "*-1")]
+    {
+        ask(&cluster, node, &format!("RPUSH l {items}"));
+        cluster.advance(SECOND);
+        let mut session = crate::redis::RedisService::new(cluster.store(node).clone(), 1).connect();
+        cluster.run(ask_session(&mut session, "DEL l | WATCH l"));
+        ask(&cluster, node, between);
+        cluster.advance(SECOND);
+        let reply = cluster.run(ask_session(&mut session, "MULTI | INCR n | EXEC"));
+        assert_eq!(reply, format!("+OK +QUEUED {expected}"), "{between} at {node}");
+    }
+}
+
+#[test]
+fn a_node_with_a_wrong_clock_goes_by_the_time_of_the_others_also_while_it_is_cut_off() {
+    for millis in [-3_600_000, 50_000, 86_400_000] {
+        for cluster in clusters() {
+            cluster.skew(0, millis);
+            cluster.advance(3 * SECOND);
+            ask(&cluster, 0, "SET short v EX 2 | SET long v EX 30");
+            ask(&cluster, 1, "SET other v EX 30");
+            cluster.advance(4 * SECOND);
+            for node in 0..3 {
+                assert_eq!(
+                    ask(&cluster, node, "EXISTS short | EXISTS long other"),
+                    ":0 :2",
+                    "{millis} at {node}"
+                );
+            }
+            cluster.partition([0]);
+            cluster.advance(10 * SECOND);
+            assert!(!ask(&cluster, 0, "EXISTS long other").starts_with(":0"), "{millis}");
+        }
+    }
 }

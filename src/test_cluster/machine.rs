@@ -11,6 +11,7 @@ use crate::assembly::{AssembledNode, NodeServices};
 use crate::config::Config;
 use crate::driver::{self, Clock, DurableNotifier, TurnObserver};
 use crate::model::Now;
+use crate::model::TimeBase;
 use crate::node::{Output, Settings, StateMachine};
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
@@ -75,6 +76,10 @@ impl TestProcess {
 struct DurableTurns(DurableNotifier);
 
 impl TurnObserver for DurableTurns {
+    fn set_time_base(&mut self, base: TimeBase) {
+        self.0.set_time_base(base);
+    }
+
     fn before_outputs(&mut self, now: Now, outputs: &[Output]) -> Option<usize> {
         self.0.turn_persisted(now, outputs);
         None

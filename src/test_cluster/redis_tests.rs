@@ -222,6 +222,9 @@ fn transactions_increments_and_flushes_hold_under_faults() {
             );
             let cluster =
                 TestCluster::new(seed, 3, &config(&[("placement", placement), ("throttle_delay_ms", "500")]));
+            // A node that restarts with an empty store lists no keys until it has met its peers.
+            ask(&cluster, 0, "SET first 1");
+            cluster.settle();
             let mut run = RedisRun { cluster, rng: ChaCha8Rng::seed_from_u64(seed), transfers: Vec::new() };
             (0..60).for_each(|_| run.step());
             run.finish();
@@ -279,10 +282,12 @@ impl RedisRun {
 
     /// A node has all writes of its own transactions, or none.
     fn check_own_disk(&self, node: usize) {
+        // A transaction that also wrote would go to the keeper.
         let reply =
-            ask(&self.cluster, node, &format!("MULTI | INCRBY on/{node} 0 | KEYS receipt/{node}/* | EXEC"));
+            ask(&self.cluster, node, &format!("MULTI | KEYS receipt/{node}/* | GET on/{node} | EXEC"));
         let words: Vec<&str> = reply.split(' ').collect();
-        assert_eq!(words[4][1..], words[5][1..], "{reply}");
+        let sum = words.last().and_then(|last| last.parse().ok()).unwrap_or(0);
+        assert_eq!(words[4], format!("*{sum}"), "{reply}");
     }
 
     fn flush(&mut self, node: usize) {

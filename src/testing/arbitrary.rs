@@ -16,10 +16,10 @@ use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::conflict::counter::with_state;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
-    CheckupNote, CheckupQuestion, Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest, Gossip,
-    Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply, ReadRequest,
-    Refuse, Repair, ReservationState, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd, StepPart,
-    SyncEqual, SyncOpen, VoteReply, VoteRequest,
+    CheckupNote, CheckupQuestion, ClockFacts, Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest,
+    Gossip, Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply,
+    ReadRequest, Refuse, Repair, ReservationState, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd,
+    StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
 use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, HeldVersion, Renewal, ResyncVerdict, RetiredRanges, VoteCount,
@@ -292,14 +292,11 @@ fn vote_message() -> impl Strategy<Value = Message> {
             let question = Some(CheckupQuestion { run, asked: std::time::Duration::from_millis(asked) });
             let damage = crate::model::RowDamage { lost, ..Default::default() };
             let wall = crate::model::WallTime(wall);
-            Message::Checkup(Box::new(CheckupNote {
-                run,
-                edition,
-                wall,
-                damage,
-                asks: question,
-                answers: question,
-            }))
+            let note =
+                Box::new(CheckupNote { run, edition, wall, damage, asks: question, answers: question });
+            let facts =
+                ClockFacts { correction: asked.cast_signed(), is_checked: true, ..ClockFacts::default() };
+            if lost % 2 == 0 { Message::Checkup(note) } else { Message::TimedCheckup(note, facts) }
         }),
         dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(

@@ -7,6 +7,7 @@ seed: 1
 cluster:
   nodes: a b c
   config: { policies: cart/=siblings }
+clocks: { compared: false }
 
 timeline:
   - 3s redis a SET used 70 EX 18000 and SET log one EX 18000 and SET lock ann EX 18000

@@ -6,6 +6,7 @@ cluster:
   nodes: a b
   labels: { a: site=x }
   config: { placement: ["h/=1@site=x"] }
+clocks: { compared: false }
 
 timeline:
   - 3s put a color red

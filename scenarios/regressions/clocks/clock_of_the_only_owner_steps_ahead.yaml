@@ -3,6 +3,8 @@ about: >
   five.
 
 cluster: { nodes: c a b, capacity: { c: 64 }, config: { placement: [=1x1], tombstone_grace: 5s } }
+clocks: { compared: false }
+
 timeline:
   - 8s put a k alive ttl=5m
   - 15s skew c +9m

@@ -8,6 +8,7 @@ cluster:
 
 network: { delay: 1ms..5ms, loss: 0%, duplicate: 0%, corrupt: 0%, tail: 0%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

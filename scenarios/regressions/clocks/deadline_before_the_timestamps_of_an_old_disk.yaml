@@ -7,6 +7,7 @@ cluster:
   nodes: [a]
 
 disks: { persist: 1ms..5ms, on_crash: lose unpersisted, spikes: 0%, past_starts: 1000 }
+clocks: { compared: false }
 
 timeline:
   - 0s jump a -31536000s

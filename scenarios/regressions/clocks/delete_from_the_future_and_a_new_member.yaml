@@ -6,6 +6,7 @@ cluster:
   nodes: a b
   later: c
   config: { tombstone_grace: 8s }
+clocks: { compared: false }
 
 timeline:
   - 2s jump a +100000000s

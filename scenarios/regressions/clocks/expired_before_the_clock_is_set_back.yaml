@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a
   config: { tombstone_grace: 1h }
+clocks: { compared: false }
 
 timeline:
   - 1s  put a first secret ttl=2s

@@ -8,6 +8,7 @@ cluster:
   later: [c]
   config:
     tombstone_grace: 8s
+clocks: { compared: false }
 
 timeline:
   - 2s jump a +100000000s

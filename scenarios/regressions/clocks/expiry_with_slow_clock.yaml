@@ -9,6 +9,7 @@ cluster:
   nodes: [a, b]
 
 clocks:
+  compared: false
   b: { skew: -27s, granularity: 100ms }
 
 timeline:

@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a b c
   config: { tombstone_grace: 200ms }
+clocks: { compared: false }
 
 timeline:
   - 2s  put b lease held ttl=5m

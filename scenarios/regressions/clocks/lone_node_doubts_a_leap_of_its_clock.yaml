@@ -5,6 +5,7 @@ seed: 8007599
 
 cluster:
   nodes: [a]
+clocks: { compared: false }
 
 timeline:
   - 0s skew a -172800s

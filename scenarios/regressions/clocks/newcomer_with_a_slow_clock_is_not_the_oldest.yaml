@@ -2,6 +2,7 @@ about: >
   A node joins with a clock that is an hour behind, which is corrected later. It is still the younger author in the tie of a fork.
 
 cluster: { nodes: a, later: b, config: { policies: doc=history:prefer-network } }
+clocks: { compared: false }
 
 timeline:
   - 4s skew b -1h

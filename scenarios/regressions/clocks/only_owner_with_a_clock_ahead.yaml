@@ -3,7 +3,7 @@ about: >
   others.
 
 cluster: { nodes: a b, later: c, capacity: { c: 64 }, config: { placement: [=1x1], tombstone_grace: 5s } }
-clocks: { c: { skew: +120m } }
+clocks: { compared: false, c: { skew: +120m } }
 timeline:
   - 8s put a k alive ttl=40m
   - 15s join c

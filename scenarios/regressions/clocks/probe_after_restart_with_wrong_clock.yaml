@@ -2,6 +2,8 @@ about: >
   The sweeper restarts with a clock that is two days ahead. Its probe must not stay for that long.
 seed: 1
 cluster: { nodes: a b, config: { tombstone_grace: 1s } }
+clocks: { compared: false }
+
 timeline:
   - 10s redis b HSET session user b and EXPIRE session 90000
   - 11s skew a +48h

@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a b
   config: { placement: [h/=1x2] }
+clocks: { compared: false }
 
 timeline:
   - 5s redis a HSET h/1 x 1 and EXPIRE h/1 9

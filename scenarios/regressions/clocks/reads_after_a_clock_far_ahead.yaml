@@ -4,6 +4,7 @@ about: >
 
 cluster:
   nodes: a b
+clocks: { compared: false }
 
 timeline:
   - 1s jump a +8760h

@@ -7,6 +7,7 @@ cluster:
   nodes: a b
 
 clocks:
+  compared: false
   a: { skew: -28.687s }
 
 timeline:

@@ -3,6 +3,7 @@ about: >
 
 cluster:
   nodes: a b
+clocks: { compared: false }
 
 timeline:
   - 4s put b login v1

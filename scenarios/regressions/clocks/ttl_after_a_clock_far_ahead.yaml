@@ -7,6 +7,7 @@ seed: 1
 
 cluster:
   nodes: [a, b, c]
+clocks: { compared: false }
 
 timeline:
   - 1s jump c +8000h

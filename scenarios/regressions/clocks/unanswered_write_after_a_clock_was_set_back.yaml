@@ -4,7 +4,7 @@ about: >
 seed: 5
 
 cluster: { nodes: a b }
-clocks: { b: { skew: +29.75s, drift: 165ppm } }
+clocks: { compared: false, b: { skew: +29.75s, drift: 165ppm } }
 
 timeline:
   - 0s delay 1st member-table a -> b by 1s

@@ -4,6 +4,7 @@ about: >
 
 cluster:
   nodes: a
+clocks: { compared: false }
 
 timeline:
   - 3.01s put a k v ttl=1s

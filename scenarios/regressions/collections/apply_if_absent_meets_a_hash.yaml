@@ -16,6 +16,7 @@ cluster:
 
 network: { delay: 1ms..5ms, loss: 20.1%, duplicate: 0%, corrupt: 0%, late: 0%, burst: 14, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

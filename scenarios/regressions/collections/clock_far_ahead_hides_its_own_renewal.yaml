@@ -7,6 +7,7 @@ cluster:
   nodes: [a, b]
   config:
     tombstone_grace: 4s
+clocks: { compared: false }
 
 timeline:
   - 3s skew b +172800s

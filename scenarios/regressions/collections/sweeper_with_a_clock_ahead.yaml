@@ -6,6 +6,7 @@ seed: 1
 cluster:
   nodes: a b
   config: { tombstone_grace: 1s }
+clocks: { compared: false }
 
 timeline:
   - 3s redis b HSET idle x 1 and EXPIRE idle 9000

@@ -3,6 +3,7 @@ about: >
   a later timestamp, or that write would replace theirs after the partition.
 
 cluster: { nodes: a b c, config: { majority_prefixes: [locks/] } }
+clocks: { compared: false }
 
 timeline:
   - 5s redis a SET locks/warm up NX is OK

@@ -1,7 +1,7 @@
 about: >
-  The clock of the first node is two minutes behind. As the keeper, it would give the others' locks a deadline that has passed.
+  The clock of the first node is two minutes behind. It is the keeper, and must not give the others' locks a deadline that has passed.
 
-cluster: { nodes: a b c, config: { redis_port: 6379 } }
+cluster: { nodes: a b c }
 
 timeline:
   - 5s skew a -2m

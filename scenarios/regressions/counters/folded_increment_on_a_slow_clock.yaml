@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a b c
   config: { stream_credit: 1000, tombstone_grace: 1s }    # few origins are kept
+clocks: { compared: false }
 
 timeline:
   - 1s put b other x

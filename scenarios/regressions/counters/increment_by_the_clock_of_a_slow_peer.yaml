@@ -7,6 +7,7 @@ cluster:
   nodes: [a, b]
 
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -8,6 +8,7 @@ cluster:
 
 network: { delay: 9.4ms..43.6ms, loss: 18%, duplicate: 0.167, corrupt: 0.5%, late: 0.8%, burst: 12, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1s
   drift: 0ppm

@@ -6,6 +6,7 @@ seed: 1
 cluster:
   nodes: a b d
   config: { forget_after: 8s, tombstone_grace: 1s, gossip_interval: 500ms, stream_credit: 64 }
+clocks: { compared: false }
 
 timeline:
   - 3s  crash d

@@ -4,6 +4,7 @@ about: >
 
 cluster:
   nodes: a b
+clocks: { compared: false }
 
 timeline:
   - 0s    skew a -70s

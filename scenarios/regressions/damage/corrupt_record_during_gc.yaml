@@ -19,6 +19,7 @@ cluster:
 
 network: { delay: 9.6ms..22.3ms, loss: 0.241, duplicate: 0%, corrupt: 1%, tail: 0%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 100ms
   drift: 0ppm

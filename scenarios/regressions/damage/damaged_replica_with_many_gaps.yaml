@@ -18,6 +18,7 @@ cluster:
 
 network: { delay: 1.9ms..3.5ms, loss: 29.8%, duplicate: 0%, corrupt: 0%, late: 0%, burst: 13, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -10,6 +10,7 @@ cluster:
 
 network: { delay: 23.5ms..39.1ms, loss: 0%, duplicate: 10.6%, corrupt: 0%, late: 0%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

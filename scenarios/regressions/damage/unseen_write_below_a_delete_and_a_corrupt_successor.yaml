@@ -13,6 +13,7 @@ cluster:
     sync_interval: 2s
     catchup_interval: 150ms
     tombstone_grace: 1s
+clocks: { compared: false }
 
 timeline:
   - 0s jump c +10s

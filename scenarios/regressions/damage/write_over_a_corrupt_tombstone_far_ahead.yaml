@@ -17,6 +17,7 @@ cluster:
     collision: oldest
 
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

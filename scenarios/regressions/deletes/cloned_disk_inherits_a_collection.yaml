@@ -19,6 +19,7 @@ cluster:
 
 network: { delay: 25.6ms..211.1ms, loss: 4.2%, duplicate: 0%, corrupt: 0%, tail: 1.6%, burst: 1, bandwidth: 8000000 }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

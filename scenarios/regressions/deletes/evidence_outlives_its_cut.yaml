@@ -16,6 +16,7 @@ cluster:
 
 network: { delay: 19.7ms..45.3ms, loss: 15.6%, duplicate: 0%, corrupt: 0.8%, tail: 0%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 100ms
   drift: 0ppm

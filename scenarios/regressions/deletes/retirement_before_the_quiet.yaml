@@ -20,6 +20,7 @@ cluster:
 
 network: { delay: 25.6ms..66.7ms, loss: 0.036, duplicate: 0.074, corrupt: 0%, tail: 0%, burst: 1, bandwidth: 25000 }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -17,6 +17,7 @@ cluster:
 
 network: { delay: 7ms..13.2ms, loss: 4.8%, duplicate: 0%, corrupt: 0%, tail: 0.2%, burst: 6, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -17,6 +17,7 @@ cluster:
 
 network: { delay: 19.8ms..128ms, loss: 0%, duplicate: 0.216, corrupt: 0%, tail: 1.9%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -11,6 +11,7 @@ cluster:
     sync_interval: 1s
     tombstone_grace: 1s
     policies: gone=history:prefer-network
+clocks: { compared: false }
 
 timeline:
   - 1s jump b +1576800000s

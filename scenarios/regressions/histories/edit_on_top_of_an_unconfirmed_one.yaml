@@ -4,6 +4,7 @@ about: >
 
 cluster: { nodes: a b c, config: { policies: doc=history:prefer-network } }
 network: { delay: 40ms }
+clocks: { compared: false }
 
 timeline:
   - 3s put a doc first ack=3

@@ -21,6 +21,7 @@ cluster:
 
 network: { delay: 16.2ms..38.6ms, loss: 0%, duplicate: 0%, corrupt: 0%, late: 0.014, burst: 1, bandwidth: 80000 }
 clocks:
+  compared: false
   a: { skew: +0s, granularity: 1ms, drift: -496ppm }
   b: { skew: +0s, granularity: 1ms, drift: 264ppm }
   c: { skew: +0s, granularity: 1ms, drift: 360ppm }

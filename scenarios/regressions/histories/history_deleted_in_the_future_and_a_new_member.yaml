@@ -7,6 +7,7 @@ cluster:
   nodes: a b
   later: c
   config: { tombstone_grace: 8s, policies: k=history }
+clocks: { compared: false }
 
 timeline:
   - 2s    jump a +100000000s

@@ -18,6 +18,7 @@ cluster:
 
 network: { delay: 10.1ms..13.6ms, loss: 17.4%, duplicate: 0%, corrupt: 0%, tail: 1.2%, burst: 7, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -16,6 +16,7 @@ cluster:
 
 network: { delay: 25.4ms..45.8ms, loss: 21%, duplicate: 14.2%, corrupt: 0%, tail: 1.7%, burst: 1, bandwidth: unlimited }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

@@ -5,6 +5,7 @@ seed: 8602862
 
 cluster:
   nodes: [a, b]
+clocks: { compared: false }
 
 timeline:
   - 1s add a cell/k 128

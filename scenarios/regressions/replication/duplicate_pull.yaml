@@ -19,6 +19,7 @@ cluster:
 
 network: { delay: 7.6ms..16.4ms, loss: 0%, duplicate: 25%, corrupt: 0%, tail: 0% }
 clocks:
+  compared: false
   skew: +0s
   granularity: 1ms
   drift: 0ppm

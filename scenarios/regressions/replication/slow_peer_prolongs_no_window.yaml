@@ -5,6 +5,7 @@ about: >
 seed: 1
 
 cluster: { nodes: a b }
+clocks: { compared: false }
 
 timeline:
   - 3s put a idle 5 ttl=200s

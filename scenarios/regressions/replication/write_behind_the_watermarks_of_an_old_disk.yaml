@@ -6,6 +6,7 @@ cluster:
   nodes: a
 
 disks: { past_starts: 1000 }
+clocks: { compared: false }
 
 timeline:
   - 0s jump a -31536000s

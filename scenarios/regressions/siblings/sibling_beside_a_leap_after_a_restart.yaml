@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a b c
   config: { policies: cart/=siblings }
+clocks: { compared: false }
 
 timeline:
   - 3s   put a cart/ann socks ttl=18000s

@@ -5,6 +5,7 @@ about: >
 cluster:
   nodes: a b
   config: { probe_interval: 200ms, sync_interval: 2s, tombstone_grace: 1s, policies: s/=siblings cell/c/=counter }
+clocks: { compared: false }
 
 timeline:
   - 2s   isolate a

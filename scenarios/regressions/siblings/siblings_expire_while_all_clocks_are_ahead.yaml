@@ -6,6 +6,7 @@ seed: 1
 cluster:
   nodes: a b
   config: { policies: s/=siblings, tombstone_grace: 1s }
+clocks: { compared: false }
 
 timeline:
   - 2s   isolate a

@@ -19,6 +19,7 @@ cluster:
 
 network: { delay: 0.8ms..32.8ms, loss: 0%, duplicate: 0%, corrupt: 0.007, tail: 0%, burst: 1, bandwidth: 250000 }
 clocks:
+  compared: false
   skew: +0s
   granularity: 100ms
   drift: 0ppm

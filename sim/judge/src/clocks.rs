@@ -9,11 +9,15 @@ const CORRECTION_TIME: Duration = Duration::from_secs(3);
 /// A hybrid clock passes the wall clock by a millisecond for each 65,536 writes.
 const OVERRUN: u64 = 2;
 
+/// A node follows no clock that is this close to its own.
+const SLACK: u64 = 1000;
+
 #[derive(Debug)]
 pub(crate) struct Clocks {
     /// By node, in the order of time.
     readings: Vec<Vec<Reading>>,
     drift_max: u64,
+    hides_corrections: bool,
     /// By node, the times of its starts.
     starts: Vec<Vec<Duration>>,
 }
@@ -52,11 +56,25 @@ impl Clocks {
                 _ => {}
             }
         }
-        Clocks { readings, drift_max: history.settings.clock_drift_max.as_millis() as u64, starts }
+        Clocks {
+            readings,
+            drift_max: history.settings.clock_drift_max.as_millis() as u64,
+            starts,
+            hides_corrections: history.settings.hides_corrections,
+        }
     }
 
     /// The least and the most that the wall clock of a node can have shown in a period.
     pub fn range(&self, node: usize, from: Duration, to: Duration) -> (u64, u64) {
+        let own = self.own_range(node, from, to);
+        let others = (0..self.readings.len())
+            .filter(|_| self.hides_corrections)
+            .map(|it| self.own_range(it, from, to));
+        let may_be_followed = |other: &(u64, u64)| other.0.abs_diff(own.0) > SLACK;
+        others.filter(may_be_followed).fold(own, |all, other| (all.0.min(other.0), all.1.max(other.1)))
+    }
+
+    fn own_range(&self, node: usize, from: Duration, to: Duration) -> (u64, u64) {
         let readings = &self.readings[node];
         let Some(mut last) = self.position_after(node, to) else { return (0, u64::MAX) };
         let before = readings.partition_point(|reading| reading.at < from);

@@ -122,7 +122,7 @@ impl<'a> Cluster<'a> {
                     self.nodes[*node].is_final_member = true;
                 }
             }
-            Event::Cuts(_) | Event::Disturbed(_) | Event::Clock(..) => {}
+            Event::Cuts(_) | Event::Disturbed(_) | Event::Clock(..) | Event::ClockErrors { .. } => {}
         }
     }
 

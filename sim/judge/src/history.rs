@@ -37,6 +37,10 @@ pub struct Settings {
     pub may_lack_evidence: bool,
     /// Whether its deletes leave no evidence at all, like those from below cluster level 3.
     pub has_old_deletes: bool,
+    /// Whether all nodes are servers that compare their clocks, with equal votes and without drift.
+    pub keep_one_time: bool,
+    /// Whether [`Event::Clock`] tells the clocks of machines, although their nodes may go by the time of any other.
+    pub hides_corrections: bool,
     /// Whether it may be at cluster level 10, where equal values of several authors split their votes.
     pub may_split_votes: bool,
     /// Whether all nodes are near each other, and of a release that runs conditions at a keeper.
@@ -252,6 +256,15 @@ pub enum Reply {
 pub enum Event {
     /// The process of a node has started.
     Started(usize),
+    /// From now on, the clock of a node and its time are ahead of the true time by so many milliseconds.
+    ClockErrors {
+        /// The node.
+        node: usize,
+        /// The error of the machine's clock.
+        clock: i64,
+        /// The error of the time by which the node goes.
+        time: i64,
+    },
     /// The process of a node has ended.
     Stopped(usize),
     /// A node has left the cluster.

@@ -28,6 +28,7 @@ mod space;
 
 mod violation;
 mod copies;
+mod one_time;
 mod winners;
 mod verdict;
 

@@ -36,6 +36,7 @@ names! {
         OneWinner = "one-winner",
         OneSuccessor = "one-successor",
         UniqueNumbers = "unique-numbers",
+        OneTime = "one-time",
         WrongClock = "wrong-clock",
         OnlyWritten = "only-written",
         SpaceReturns = "space-returns",

@@ -76,6 +76,7 @@ pub fn judge(history: &History) -> Verdict {
         verdict.violations.extend(of_winners.iter().filter_map(|judge| judge(&subject, until)));
     }
     verdict.violations.extend(history.operations.iter().filter_map(|it| copies::judge(&cluster, it)));
+    verdict.violations.extend(crate::one_time::judge(history, &cluster));
     verdict.judge_space(history, &cluster, &keys);
     verdict.violations.sort_by_key(|violation| violation.at);
     verdict

@@ -33,7 +33,7 @@ pub(crate) struct Remembered {
     pub tags: BTreeMap<Vec<u8>, Tag>,
     /// By prefix, and by the limit of its requests.
     pub mirrors: BTreeMap<(Vec<u8>, Option<usize>), Mirror>,
-    export: Vec<Entry>,
+    pub export: Vec<Entry>,
     /// The answers to the pops of workers, by the ids of their calls.
     pub pops: BTreeMap<u64, CallAnswer>,
     /// The replies to Redis commands, by the ids of their calls.

@@ -14,8 +14,10 @@ const UNNOTICED_STEPS: Duration = Duration::from_secs(12);
 #[derive(Clone, Debug)]
 pub(crate) struct MemberHealth {
     pub id: NodeId,
-    /// Its wall clock, in milliseconds.
+    /// Its time, in milliseconds.
     pub wall: i64,
+    /// The milliseconds by which its clock is ahead of that.
+    pub clock_lead: i64,
     /// The digests of its policies and its placement rules.
     pub settings: [u64; 2],
     pub has_quarantine: bool,
@@ -32,6 +34,7 @@ pub(crate) struct ClusterHealth {
     /// Whether two clocks can have differed by more than `drift_max` at any time.
     pub had_wrong_clock: bool,
     pub has_frozen_clock: bool,
+    pub has_only_servers: bool,
     pub had_corruption: bool,
 }
 
@@ -67,10 +70,27 @@ impl ClusterHealth {
             }
             if !self.has_frozen_clock {
                 let error = self.judge_clock(me, member, troubles);
+                let error = error.or_else(|| self.judge_correction(member, troubles));
                 errors.extend(error.map(|error| format!("{error} the clock of {id}")));
             }
         }
         errors
+    }
+
+    /// A node that goes by another time than that of its clock must be named. Shops do not read each other.
+    fn judge_correction(&self, member: &MemberHealth, troubles: &[Trouble]) -> Option<&'static str> {
+        let named = troubles.iter().find_map(|trouble| match trouble.kind {
+            TroubleKind::CorrectedClock(lead) if trouble.member == member.id => Some(lead),
+            _ => None,
+        });
+        let allowed = (UNNOTICED_STEPS + self.clock_error).as_millis() as u64;
+        match named {
+            Some(lead) => {
+                (lead.abs_diff(member.clock_lead) > allowed).then_some("tells a wrong correction of")
+            }
+            None => (self.has_only_servers && member.clock_lead.unsigned_abs() > allowed)
+                .then_some("does not name the correction of"),
+        }
     }
 
     fn judge_clock(
@@ -146,6 +166,7 @@ mod tests {
         let member = |(name, wall): (&str, &i64)| MemberHealth {
             id: id(name),
             wall: *wall,
+            clock_lead: 0,
             settings: [0; 2],
             has_quarantine: false,
         };
@@ -155,6 +176,7 @@ mod tests {
             clock_error: Duration::ZERO,
             had_wrong_clock: true,
             has_frozen_clock: false,
+            has_only_servers: true,
             had_corruption: true,
         };
         change(&mut truth);
@@ -194,6 +216,15 @@ mod tests {
         }
         let never = error(&[0, 0], |it| it.had_wrong_clock = false, &[("c", DisputedClock(HOUR))]);
         assert_eq!(never, "names the clock of c, but no clock was ever wrong");
+    }
+
+    #[test]
+    fn a_corrected_clock_must_be_named_with_its_lead() {
+        let corrected: fn(&mut ClusterHealth) = |it| it.members[1].clock_lead = HOUR;
+        let named = [("b", TroubleKind::CorrectedClock(HOUR))];
+        assert_eq!(error(&[0, 0], corrected, &named), "");
+        assert_eq!(error(&[0, 0], corrected, &[]), "does not name the correction of the clock of b");
+        assert_eq!(error(&[0, 0], |_| {}, &named), "tells a wrong correction of the clock of b");
     }
 
     #[test]

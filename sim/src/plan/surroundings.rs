@@ -133,6 +133,7 @@ fn bandwidth(seed: u64, kinds: &Kinds) -> Option<u64> {
 
 /// The clocks: one resolution for all, an offset and a drift for each.
 pub fn clocks(seed: u64, kinds: &Kinds, nodes: &[String]) -> Clocks {
+    let names = nodes;
     let mut rng = Draws::of(seed, "clocks");
     let millis: u64 = match kinds.has(FaultKind::Coarse) {
         true => rng.weighted(&[(12, 100), (2, 10), (2, 1_000)]),
@@ -154,7 +155,9 @@ pub fn clocks(seed: u64, kinds: &Kinds, nodes: &[String]) -> Clocks {
         (node.clone(), model)
     };
     let nodes = nodes.iter().map(clock).filter(|(_, model)| *model != all).collect();
-    Clocks { all, nodes }
+    let mut rng = Draws::of(seed, "one time");
+    let synchronized = Vec::from_iter(names.iter().filter(|_| rng.chance(15)).cloned());
+    Clocks { all, nodes, synchronized, are_compared: rng.chance(75) }
 }
 
 fn skew(rng: &mut Draws) -> i64 {

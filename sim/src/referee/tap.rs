@@ -32,7 +32,6 @@ pub(crate) struct TurnTap {
     referee: SharedReferee,
     node: usize,
     rules: Placement,
-    pub disk_size: Option<u32>,
     pub turn_rows: Option<u32>,
     /// Set if somebody may ask about the run.
     pub sightings: Option<Sightings>,
@@ -54,14 +53,13 @@ enum TurnNote {
 }
 
 impl TurnTap {
-    pub fn new(referee: SharedReferee, node: usize, rules: Placement, disk_size: Option<u32>) -> TurnTap {
+    pub fn new(referee: SharedReferee, node: usize, rules: Placement) -> TurnTap {
         let has_collections = referee.lock().calls.are_used;
         TurnTap {
             referee,
             node,
             has_collections,
             rules,
-            disk_size,
             turn_rows: None,
             sightings: None,
             notes: Arc::default(),

@@ -57,6 +57,7 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Claim(_)
         | Message::ReservationReply(..)
         | Message::Checkup(_)
+        | Message::TimedCheckup(..)
         | Message::Handshake(_)
         | Message::LeveledHandshake(_, _)
         | Message::DotsRequest(_)

@@ -266,6 +266,14 @@ pub const FIELDS: &[Field] = &[
         "lead over true time; `any of` is drawn for each node",
     ),
     field("clocks", "granularity", "1ms", "1ms", "resolution; readings are rounded down to a multiple of it"),
+    field("clocks", "synchronized", "[a, b]", "none", "nodes whose kernels say that NTP sets their clocks"),
+    field(
+        "clocks",
+        "compared",
+        "false",
+        "true",
+        "whether nodes agree on one time; otherwise each goes by its own clock",
+    ),
     field("clocks", "drift", "200ppm", "0ppm", "rate error in parts per million; positive runs fast"),
     field(
         "sites",

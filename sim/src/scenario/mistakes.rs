@@ -6,7 +6,9 @@ use std::collections::BTreeSet;
 use std::time::Duration;
 
 use super::figures::show_duration;
+use super::{CopySource, Timed};
 use super::{ProcessStep, Scenario, SharedStep, Step};
+use reknit::internals::testing::golden;
 
 /// A shorter timer fires so often that virtual time stands still.
 const TIMER_MIN: Duration = Duration::from_millis(1);
@@ -41,6 +43,7 @@ pub(crate) fn check_fields(scenario: &Scenario) -> Checked {
     check_disks(scenario)?;
     check_workload(scenario)?;
     check_seeds(scenario)?;
+    check_recorded_policies(scenario)?;
     check_links(scenario)
 }
 
@@ -94,6 +97,21 @@ fn check_disks(scenario: &Scenario) -> Checked {
         }
         _ => Ok(()),
     }
+}
+
+/// A node refuses recorded data whose siblings or histories would get another policy.
+fn check_recorded_policies(scenario: &Scenario) -> Checked {
+    let opens = |timed: &Timed| matches!(timed.step, Step::Copy { from: CopySource::Recorded(_), .. });
+    let needed = golden::policies();
+    if !scenario.timeline.iter().any(opens)
+        || needed.rules().all(|rule| scenario.config.policies.rules().any(|it| it == rule))
+    {
+        return Ok(());
+    }
+    Err(at("timeline")(format!(
+        "open-recorded needs these policies: {}",
+        super::figures::show_policies(&needed)
+    )))
 }
 
 fn check_workload(scenario: &Scenario) -> Checked {

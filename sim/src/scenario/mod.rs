@@ -135,6 +135,10 @@ pub struct Clocks {
     pub all: ClockModel,
     /// Clocks of single nodes.
     pub nodes: Vec<(String, ClockModel)>,
+    /// The nodes whose kernels say that their clocks are synchronized.
+    pub synchronized: Vec<String>,
+    /// Whether nodes compare their clocks. Otherwise each goes by its own, like one that has met no peer since its start.
+    pub are_compared: bool,
 }
 
 /// The disks of all nodes.
@@ -600,6 +604,8 @@ impl Scenario {
             network: NetworkModel::default(),
             sites: sites::Sites::default(),
             clocks: Clocks {
+                synchronized: Vec::new(),
+                are_compared: true,
                 all: ClockModel {
                     skew: Draw::Each(0..=0),
                     granularity: Duration::from_millis(1),

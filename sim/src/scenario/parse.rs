@@ -485,9 +485,23 @@ impl SourceText<'_> {
     fn clocks(&self, value: &Spanned<Tree>, scenario: &Scenario) -> ParseResult<Clocks> {
         let names: Vec<String> = scenario.all_nodes().cloned().collect();
         let entries = self.map(value, "a mapping such as { skew: any of 0ms..500ms }")?;
-        let mut clocks = Clocks { all: scenario.clocks.all.clone(), nodes: Vec::new() };
+        let mut clocks = Clocks { nodes: Vec::new(), ..scenario.clocks.clone() };
         for (key, value) in entries.iter().filter(|(key, _)| !names.contains(&key.value)) {
-            self.clock(key, value, &mut clocks.all, &names)?;
+            match key.value.as_str() {
+                "synchronized" => {
+                    self.nodes(value, &mut clocks.synchronized, &[])?;
+                    if let Some(name) = clocks.synchronized.iter().find(|name| !names.contains(name)) {
+                        let known = instead(name, names.iter().map(String::as_str));
+                        return Err(self.error(
+                            value.referenced,
+                            0,
+                            format!("unknown node '{name}', {known}"),
+                        ));
+                    }
+                }
+                "compared" => clocks.are_compared = self.figure(value, switch)?,
+                _ => self.clock(key, value, &mut clocks.all, &names)?,
+            }
         }
         for (node, figures) in entries.iter().filter(|(key, _)| names.contains(&key.value)) {
             let mut clock = clocks.all.clone();

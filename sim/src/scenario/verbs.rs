@@ -315,7 +315,7 @@ const OWN_VERBS: &[Verb] = &[
     Verb {
         word: "open-recorded",
         forms: &["open-recorded FORMAT X [Y …]"],
-        meaning: "like `copy`, with the backup that an earlier release has recorded in tests/golden/format-FORMAT/alone",
+        meaning: "like `copy`, with the backup that an earlier release has recorded in tests/golden/format-FORMAT/alone, from format 2 on; needs the policies of that data",
         examples: &["open-recorded 3 d"],
         read: |_, line| read_recorded(line),
     },

@@ -95,6 +95,10 @@ fn surroundings(scenario: &Scenario) -> String {
         show_bandwidth(network.bandwidth),
     );
     yaml += &format!("clocks:\n{}", clock("  ", &scenario.clocks.all, "\n"));
+    if !scenario.clocks.synchronized.is_empty() {
+        yaml += &format!("  synchronized: [{}]\n", show_names(&scenario.clocks.synchronized));
+    }
+    yaml.extend((!scenario.clocks.are_compared).then_some("  compared: false\n"));
     for (node, model) in &scenario.clocks.nodes {
         yaml += &format!("  {}: {{ {} }}\n", show_line(node), clock("", model, ", ").trim_end_matches(", "));
     }

@@ -150,8 +150,12 @@ fn surroundings() -> impl Strategy<Value = (NetworkModel, Clocks, Disks, Option<
             let (delay, loss, duplicate, corrupt, tail, burst, bandwidth) = figures;
             NetworkModel { delay, loss, duplicate, corrupt, tail, burst, bandwidth }
         });
-    let clocks = (clock(), option::of(clock()))
-        .prop_map(|(all, b)| Clocks { all, nodes: b.into_iter().map(|b| ("b".to_owned(), b)).collect() });
+    let clocks = (clock(), option::of(clock())).prop_map(|(all, b)| Clocks {
+        synchronized: Vec::from_iter(b.is_some().then(|| "b".to_owned())),
+        are_compared: b.is_none(),
+        all,
+        nodes: b.into_iter().map(|b| ("b".to_owned(), b)).collect(),
+    });
     let disks = (delay(), select(vec![OnCrash::LoseUnpersisted, OnCrash::TearUnpersisted]))
         .prop_map(|(persist, on_crash)| Disks { persist, on_crash, spikes: 0.25, past_starts: 7 });
     let load =

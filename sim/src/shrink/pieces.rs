@@ -229,6 +229,7 @@ pub fn without_node(scenario: &Scenario, node: &str, instead: Option<&str>) -> S
     }
     out.sites.remove(node);
     out.clocks.nodes.retain(|(name, _)| name != node);
+    out.clocks.synchronized.retain(|name| name != node);
     let about = |expectation: &mut Expectation| expectation.nodes_mut().iter().any(|name| *name == node);
     out.check.retain_mut(|expectation| !about(expectation));
     let steps = std::mem::take(&mut out.timeline);

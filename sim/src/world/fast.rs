@@ -353,7 +353,7 @@ impl FastWorld {
             harness.choose_rules(node, &self.machines[node].disk);
         }
         let mut start = harness.node_started(self.at, node);
-        let now = harness.now(node, self.at);
+        let now = harness.clock(node, self.at);
         let machine = &mut self.machines[node];
         let mut store = Memory::new(std::mem::take(&mut machine.disk));
         if let Some(past) = start.past.take() {

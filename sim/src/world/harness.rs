@@ -40,6 +40,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
+use reknit::internals::model::TimeBase;
 use reknit::internals::model::{Address, Instant, Now, Policies};
 
 use super::cables::{Cables, cables};
@@ -287,10 +288,33 @@ impl Harness {
         self.nodes[node].state_name()
     }
 
-    /// The time that a node's clocks show.
-    pub fn now(&self, node: usize, at: Duration) -> Now {
+    /// The time that the clocks of a node's machine show.
+    pub fn clock(&self, node: usize, at: Duration) -> Now {
         let node = &self.nodes[node];
         node.clock.now(at, node.started_at)
+    }
+
+    /// The time by which a node goes. The judge checks it against the clocks, and all other checks take it as given.
+    pub fn now(&self, node: usize, at: Duration) -> Now {
+        self.nodes[node].time_base.time_at(self.clock(node, at))
+    }
+
+    /// Whether the kernel of a node says that its clock is synchronized.
+    pub fn is_synchronized(&self, node: usize) -> bool {
+        self.scenario.clocks.synchronized.contains(&self.nodes[node].name)
+    }
+
+    /// The time of a node has this base from now on.
+    pub fn set_time_base(&mut self, at: Duration, node: usize, base: TimeBase) {
+        let moves = base.time_at(self.clock(node, at)) != self.now(node, at);
+        if moves {
+            self.note_wall(at, node);
+        }
+        self.nodes[node].time_base = base;
+        if moves {
+            self.note_wall(at, node);
+            self.health.note_event(at, "time-moved");
+        }
     }
 
     /// The virtual time at which a node's monotonic clock will show `mono`.

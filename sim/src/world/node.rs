@@ -6,6 +6,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use reknit::internals::assembly::AssembledNode;
+use reknit::internals::model::TimeBase;
 use reknit::internals::model::turn_budget::TurnBudget;
 use reknit::internals::model::{Instant, NodeId, Now};
 use reknit::internals::node::{Flushed, Input, Pulse, StateMachine};
@@ -114,8 +115,8 @@ impl Storage for AnyStore {
     }
 }
 
-/// A running node on a store of the type `S`.
-pub(crate) struct AnyNode<S>(AssembledNode<AnyStore>, PhantomData<S>);
+/// A running node on a store of the type `S`, and whether it compares its clock with others.
+pub(crate) struct AnyNode<S>(AssembledNode<AnyStore>, bool, PhantomData<S>);
 
 const OWN_STORE: &str = "the node was opened with such a store";
 
@@ -128,8 +129,8 @@ impl<S: SimStore> AnyNode<S> {
         tap: Option<TurnTap>,
         now: Now,
     ) -> Result<AnyNode<S>, StorageError> {
-        let NodeStart { settings, rng, .. } = start;
-        let meter = CostMeter::new(&store, tap.as_ref().and_then(|tap| tap.disk_size))?;
+        let NodeStart { settings, rng, compares_clocks, disk_size, .. } = start;
+        let meter = CostMeter::new(&store, disk_size)?;
         let store = AnyStore(
             Box::new(store),
             None,
@@ -146,7 +147,7 @@ impl<S: SimStore> AnyNode<S> {
         // A start takes no time.
         store.3.end_turn();
         store.3.budget.renew();
-        Ok(AnyNode(node, PhantomData))
+        Ok(AnyNode(node, compares_clocks, PhantomData))
     }
 
     fn meter(&self) -> &CostMeter {
@@ -194,6 +195,14 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
 
     fn is_turn_long(&self) -> bool {
         self.0.is_turn_long()
+    }
+
+    fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
+        if self.1 { self.0.read_clock(clock, is_synchronized) } else { clock }
+    }
+
+    fn time_base(&self) -> TimeBase {
+        if self.1 { self.0.time_base() } else { TimeBase::default() }
     }
 
     fn sync_time(&self) -> Duration {

@@ -9,6 +9,7 @@ pub mod authentication;
 mod dialect;
 pub(crate) mod certificate_defects;
 mod expiry;
+mod kernel_clock;
 mod pulse;
 mod seals;
 pub mod tls;

@@ -5,6 +5,8 @@ use std::sync::Arc;
 use std::thread;
 use std::time::{Duration, Instant};
 
+use super::kernel_clock::KernelClock;
+use crate::model::TimeBase;
 use reknit_actor::parts::ReplyBatch;
 use reknit_actor::parts::transport::{PeerCounter, send};
 use tokio::runtime::RuntimeFlavor;
@@ -140,7 +142,12 @@ async fn run_reopening<N: StateMachine>(
     notifier: DurableNotifier,
     mut reopen: impl FnMut() -> Result<N, StorageError>,
 ) -> Result<LoopEnd, StorageError> {
-    let mut observer = TurnReporter { peers: network.context().clone(), notifier, pulses: None };
+    let mut observer = TurnReporter {
+        peers: network.context().clone(),
+        notifier,
+        pulses: None,
+        kernel_clock: KernelClock::default(),
+    };
     let mut reopened: Option<Instant> = None;
     let mut node = Some(node);
     let mut full_disk: Option<FullDisk> = None;
@@ -212,6 +219,7 @@ struct TurnReporter {
     peers: Arc<PeerContext>,
     notifier: DurableNotifier,
     pulses: Option<std::sync::mpsc::Sender<Pulse>>,
+    kernel_clock: KernelClock,
 }
 
 impl TurnReporter {
@@ -230,6 +238,14 @@ impl TurnReporter {
 }
 
 impl TurnObserver for TurnReporter {
+    fn is_clock_synchronized(&mut self, now: crate::model::Instant) -> bool {
+        self.kernel_clock.is_synchronized(now)
+    }
+
+    fn set_time_base(&mut self, base: TimeBase) {
+        self.notifier.set_time_base(base);
+    }
+
     fn set_pulse(&mut self, pulse: Pulse) {
         if let Some(pulses) = &self.pulses {
             // The thread ends only with this sender.

@@ -1,5 +1,7 @@
 //! The cluster level of a node: it is stored in the same turn in which the node announces it.
 
+use crate::model::Feature;
+use crate::model::MemberState;
 use crate::model::{ClusterLevel, Member, NodeId, Now};
 use crate::node::{Level, Node};
 use crate::protocol::Message;
@@ -7,6 +9,14 @@ use crate::storage::format::{self, Format};
 use crate::storage::{Batch, Storage, StorageError, rows};
 
 impl<S: Storage> Node<S> {
+    /// Whether all members understand a feature that leaves nothing on a disk. Those of a new cluster do before its level has risen.
+    pub(in crate::node) fn do_all_support(&self, feature: Feature) -> bool {
+        let membership = &self.cx.membership;
+        let others = membership.others().filter(|it| it.state <= MemberState::Down);
+        let supports = |it: &Member| feature.level().number() <= it.protocol.max;
+        self.cx.out.level.has(feature) || others.chain([membership.me()]).all(supports)
+    }
+
     /// The cluster level that this node has stored. It sends and writes nothing that needs a higher one.
     pub fn cluster_level(&self) -> ClusterLevel {
         self.cx.out.level

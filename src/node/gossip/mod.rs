@@ -93,7 +93,8 @@ impl<S: Storage> Node<S> {
             }
             Message::Ping(ping) => self.on_ping(from, ping)?,
             Message::Pong(pong) => self.on_pong(from, pong)?,
-            Message::Checkup(note) => self.on_checkup(from, &note),
+            Message::Checkup(note) => self.on_checkup(from, &note, None),
+            Message::TimedCheckup(note, facts) => self.on_checkup(from, &note, Some(facts)),
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::NoticeBatch(batch) => self.gossip.broadcasts.on_batch(cx, from, batch),
             Message::NoticeReceipt(receipt) => self.gossip.broadcasts.on_receipt(from, receipt),

@@ -38,7 +38,7 @@ impl<S: Storage> Node<S> {
         // Nodes that found a cluster together are equals, whichever ends its search first.
         let is_copy = self.state().may_lack_keys() && !self.seeks_cluster();
         let burdens = [
-            (me.mode != Mode::Normal || is_copy || self.has_wrong_clock(), Burden::Unfit),
+            (me.mode != Mode::Normal || is_copy, Burden::Unfit),
             (self.settings.linking == Linking::Metered, Burden::Metered),
             (!can_be_dialled(&me.address), Burden::NoAddress),
             (2 * relayed >= peers.len().max(1), Burden::BehindHub),

@@ -67,13 +67,9 @@ impl<S: Storage> Node<S> {
         })
     }
 
-    /// Whether all members know that conditions run at a keeper. Those of a new cluster do before its level has risen.
+    /// Whether all members know that conditions run at a keeper.
     pub(crate) fn has_kept_conditions(&self) -> bool {
-        let needed = Feature::KeptConditions.level();
-        let membership = &self.cx.membership;
-        let mut members =
-            membership.others().filter(|it| it.state <= MemberState::Down).chain([membership.me()]);
-        needed <= self.cx.out.level || members.all(|it| needed.number() <= it.protocol.max)
+        self.do_all_support(Feature::KeptConditions)
     }
 
     /// Whether this replica is the keeper among those that take part in this role.

@@ -195,6 +195,7 @@ impl<S: Storage> Node<S> {
         for peer in self.cx.membership.take_met() {
             self.replication.lag.on_met(self.cx.now.mono, &peer);
             self.handshakes.on_met(&mut self.cx, &peer);
+            self.compare_time_with(&peer);
         }
     }
 

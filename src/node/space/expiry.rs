@@ -12,12 +12,15 @@ use crate::model::{Ack, Dot, Instant, Key, Now, Stamp, Version, WallTime};
 use crate::node::timers::NodeTimer;
 use crate::node::{Level, Node};
 use crate::protocol::conflict::{cell, view};
+use crate::protocol::replica::Replica;
 use crate::storage::{Storage, StorageError, rows};
 
 /// Interval at which a node stores its time while values expire. The clock may be set back while it is off.
 const SAVE_INTERVAL: Duration = Duration::from_secs(5);
 /// A greater difference between the progress of the wall clock and of the monotonic clock is a step.
 const STEP_MIN: Duration = Duration::from_secs(5);
+/// The time after its start in which a node compares its clock with those of its peers.
+const CHECK_TIME: Duration = Duration::from_secs(2);
 /// Maximum number of versions with a deadline that one input checks.
 const PAGE_MAX: usize = 1024;
 /// Pause between two pages.
@@ -96,12 +99,17 @@ impl<S: Storage> Node<S> {
         if replica.clock().for_writes(last).is_ahead() {
             guard.written_ahead = written;
         }
+        // A time that is kept spreads to the peers, and stands still there, too. That of a node which has just started was unchecked.
+        let is_settled = now.mono.since(self.started) > CHECK_TIME;
+        let must_keep = |replica: &Replica| {
+            is_settled && replica.chunks().has_deadline_between(now.wall.0, expected.0.max(reached.millis))
+        };
         if is_far {
             self.collections.on_clock_set_back();
             let (period, reached) = (guard.period, WallTime(reached.millis).max(expected));
             // An unfinished pass is about the earlier time.
             guard.sweep.get_or_insert(ExpirySweep { period, reached, written, after: None, ended: 0 });
-        } else if now.wall < last.wall {
+        } else if now.wall < last.wall && must_keep(replica) {
             replica.observe_clock(now, reached);
             replica.observe_clock(now, Stamp::at(expected));
         }

@@ -10,8 +10,8 @@ use crate::model::{NodeId, Trouble, TroubleKind, WallTime};
 /// The bounds of the time by which a clock is ahead of this node's, in milliseconds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub(super) struct ClockLead {
-    least: i64,
-    most: i64,
+    pub least: i64,
+    pub most: i64,
 }
 
 /// Greater leads count as this one, so that no sum overflows. It is about 35,000 years.
@@ -22,6 +22,12 @@ impl ClockLead {
     pub fn measured(theirs: WallTime, own: WallTime, round_trip: Duration) -> ClockLead {
         let least = theirs.0.min(LEAD_MAX) as i64 - own.0.min(LEAD_MAX) as i64;
         ClockLead { least, most: least + round_trip.as_millis() as i64 }
+    }
+
+    /// The lead of a time that is ahead of this one by so many milliseconds.
+    pub fn plus(self, millis: i64) -> ClockLead {
+        let millis = millis.clamp(-(LEAD_MAX as i64), LEAD_MAX as i64);
+        ClockLead { least: self.least + millis, most: self.most + millis }
     }
 
     /// Whether the clock is certainly more than `tolerance` away from this node's.

@@ -1,32 +1,38 @@
 //! Checkups: two members read each other's wall clocks, and tell the damage of their rows.
 //!
-//! Sound members have nothing to tell. A node asks a peer only for one of these reasons:
-//! - The clock in the peer's handshake is ahead. Of two clocks that differ, the earlier one always notices this.
-//! - Its own clock has made a step, or its own damage has changed. The peer then asks back.
-//! - Some clock differs, and the peer's is needed to tell which one is wrong.
+//! From these readings, each node [decides its time](time_vote). It asks a peer only for one of these reasons:
+//! - They have just met, and one of them is a server.
+//! - The peer's time is ahead. Of two times that differ, the earlier one always notices this.
+//! - Its own clock has made a step, its time has moved, or its damage has changed. The peer then asks back.
+//! - Some time differs, and the peer's is needed to tell which one is wrong.
 //! - The last answer is old. This finds clocks that drift apart slowly.
 //!
-//! The results inform operators, and keep a wrong clock from being the keeper's. There is no timer, because probes wake a node often enough.
+//! There is no timer, because probes wake a node often enough.
 
 mod clocks;
+mod one_time;
+mod own_time;
 mod reasons;
+mod time_vote;
 
 use std::collections::BTreeMap;
 use std::time::Duration;
 
 use self::clocks::{ClockLead, wrong_clocks};
+use self::own_time::OwnTime;
 use self::reasons::{CheckupFacts, is_to_be_asked};
+use crate::model::time_base::TIME_SLACK_MILLIS;
 use crate::model::{
     ClusterLevel, Instant, Member, MemberState, NodeId, Now, ProtocolRange, RowDamage, Stamp, Trouble,
     TroubleKind,
 };
 use crate::protocol::context::Context;
 use crate::protocol::questions::Asking;
-use crate::protocol::wire::message::{CheckupNote, CheckupQuestion, Message};
+use crate::protocol::wire::message::{CheckupNote, CheckupQuestion, ClockFacts, Message};
 
 /// Clocks agree if they differ by at most `max_clock_drift`, or by this time.
 const TOLERANCE_MIN: Duration = Duration::from_secs(15);
-/// A smaller step of the own clock, or lead in a handshake, is no reason for a checkup.
+/// A smaller lead in a handshake is no reason for a checkup, and a smaller correction is no trouble.
 const CLOCK_NOISE: Duration = Duration::from_secs(5);
 /// Minimum time between two looks for due questions.
 const LOOK_INTERVAL: Duration = Duration::from_secs(1);
@@ -49,8 +55,13 @@ pub(crate) struct Checkups {
     /// The number of changes of `damage`, and of steps of the clock.
     edition: u64,
     damage: RowDamage,
-    /// Both clocks at the last step.
+    /// The machine's clocks at their last step.
     steady: Now,
+    time: OwnTime,
+    /// Whether all members keep one time.
+    keeps_time: bool,
+    /// The turn in which the time was last moved far, until the node has reacted.
+    moved_at: Option<Instant>,
     peers: BTreeMap<NodeId, PeerCheckup>,
     /// The members whose last member table named no common level, with its time.
     other_levels: BTreeMap<NodeId, (ProtocolRange, Instant)>,
@@ -64,7 +75,9 @@ struct PeerCheckup {
     run: Option<u64>,
     edition: u64,
     damage: RowDamage,
+    /// The lead of its wall clock over that of this node.
     lead: Option<ClockLead>,
+    facts: Option<ClockFacts>,
     answered: Instant,
     /// The open question. Only an answer to a message from this time on closes it.
     open: Option<(Instant, Asking)>,
@@ -78,6 +91,16 @@ impl PeerCheckup {
 
     fn ask(&mut self, now: Instant) {
         self.open.get_or_insert((now, Asking::default()));
+    }
+
+    /// The lead of its time over that of a node with this correction.
+    fn time_lead(&self, own_correction: i64) -> Option<ClockLead> {
+        Some(self.lead?.plus(self.facts.map_or(0, |it| it.correction)).plus(-own_correction))
+    }
+
+    /// A peer that does not know yet that all members keep one time answers without facts. It gets a moment to learn that.
+    fn lacks_facts(&self, now: Instant) -> bool {
+        self.lead.is_none() || self.facts.is_none() && now.since(self.answered) >= LOOK_INTERVAL
     }
 
     /// Forgets the answers of another process. The message that names `run` may be late, so this asks again.
@@ -96,6 +119,9 @@ impl Checkups {
             edition: 0,
             damage: RowDamage::default(),
             steady: now,
+            time: OwnTime::default(),
+            keeps_time: false,
+            moved_at: None,
             peers: BTreeMap::new(),
             other_levels: BTreeMap::new(),
             next_look: now.mono,
@@ -128,12 +154,19 @@ impl Checkups {
     }
 
     /// Keeps the news in a note, and answers its question.
-    pub fn on_note<S>(&mut self, cx: &mut Context<S>, from: &NodeId, note: &CheckupNote) {
+    pub fn on_note<S>(
+        &mut self,
+        cx: &mut Context<S>,
+        from: &NodeId,
+        note: &CheckupNote,
+        facts: Option<ClockFacts>,
+    ) {
         if !is_member(cx, from) {
             return;
         }
         self.follow_own_clock(cx);
-        let (now, tolerance) = (cx.now, tolerance(cx));
+        let (now, tolerance) = (self.clock(cx), tolerance(cx));
+        let own_correction = self.time.correction();
         let peer = self.peers.entry(from.clone()).or_default();
         let awaited = peer.open.map(|(since, _)| since);
         peer.follow_run(note.run, now.mono);
@@ -143,21 +176,31 @@ impl Checkups {
         }
         let is_latest = note.edition >= peer.edition;
         if is_latest {
-            (peer.edition, peer.damage) = (note.edition, note.damage);
+            (peer.edition, peer.damage, peer.facts) = (note.edition, note.damage, facts);
+        }
+        let least = ClockLead::measured(note.wall, now.wall, Duration::ZERO).least;
+        if facts.is_some()
+            && peer.lead.is_some_and(|lead| least > lead.most + TIME_SLACK_MILLIS.cast_signed())
+        {
+            // This machine was suspended, which stops both of its clocks.
+            peer.ask(now.mono);
         }
         let asked = note.answers.filter(|it| it.run == self.run).map(|it| Instant(it.asked));
         let is_awaited = |asked: &Instant| awaited.is_some_and(|since| (since..=now.mono).contains(asked));
         if let Some(asked) = asked.filter(is_awaited).filter(|_| is_latest) {
             let lead = ClockLead::measured(note.wall, now.wall, now.mono.since(asked));
-            peer.lead = Some(lead).filter(|lead| !lead.is_vague(tolerance));
+            let of_time = lead.plus(facts.map_or(0, |it| it.correction)).plus(-own_correction);
+            peer.lead = (!of_time.is_vague(tolerance)).then_some(lead);
             peer.answered = now.mono;
             peer.open = peer.lead.is_none().then(|| (now.mono, Asking::sent(now.mono, REPEAT_PAUSE)));
         }
+        if note.asks.is_some() && peer.lead.is_none() {
+            peer.ask(now.mono);
+        }
+        self.decide_time(cx);
         if note.asks.is_some() {
-            if peer.lead.is_none() {
-                peer.ask(now.mono);
-            }
-            let asks = peer.open.as_mut().is_some_and(|(_, it)| is_attempt_due(it, cx, from));
+            let open = self.peers.get_mut(from).and_then(|peer| peer.open.as_mut());
+            let asks = open.is_some_and(|(_, it)| is_attempt_due(it, cx, from));
             self.send(cx, from, asks, note.asks);
         }
     }
@@ -178,7 +221,7 @@ impl Checkups {
         }
         let is_round = self.next_round <= cx.now.mono;
         let has_others = || cx.membership.others().any(|it| it.policies != cx.membership.me().policies);
-        let may_ask_anyone = || is_round || !self.peers.is_empty() || has_others();
+        let may_ask_anyone = || is_round || self.keeps_time || !self.peers.is_empty() || has_others();
         if !may_ask_anyone() {
             return;
         }
@@ -186,9 +229,14 @@ impl Checkups {
             self.next_round = cx.now.mono + ROUND_INTERVAL;
         }
         let (now, tolerance) = (cx.now.mono, tolerance(cx));
-        let differs = |peer: &PeerCheckup| peer.lead.is_some_and(|lead| lead.is_beyond(tolerance));
+        self.decide_time(cx);
+        let correction = self.time.correction();
+        let differs =
+            |peer: &PeerCheckup| peer.time_lead(correction).is_some_and(|lead| lead.is_beyond(tolerance));
         let alive = cx.membership.healthy();
-        let leads = Vec::from_iter(alive.iter().filter_map(|id| Some((id, self.peers.get(id)?.lead?))));
+        let leads = Vec::from_iter(
+            alive.iter().filter_map(|id| Some((id, self.peers.get(id)?.time_lead(correction)?))),
+        );
         let needs_witnesses = !wrong_clocks(&cx.membership.me().id, &leads, tolerance).is_empty();
         for id in &alive {
             let known = self.peers.get(id);
@@ -201,6 +249,8 @@ impl Checkups {
                 has_finding: known.is_some_and(|peer| differs(peer) || peer.damage.is_any()),
                 is_answer_old: known.is_some_and(|peer| now.since(peer.answered) >= age_max),
                 needs_witnesses,
+                is_vote_missing: self.reads_for_time(cx, id)
+                    && known.is_none_or(|peer| peer.lacks_facts(now)),
                 is_clock_known: known.is_some_and(|peer| peer.lead.is_some()),
             };
             if is_to_be_asked(facts) {
@@ -237,34 +287,32 @@ impl Checkups {
             }
             if let Some(peer) = self.peers.get(&member.id) {
                 troubles.extend(peer.damage.troubles(&member.id));
-                leads.extend(peer.lead.map(|lead| (&member.id, lead)));
+                leads.extend(peer.time_lead(self.time.correction()).map(|lead| (&member.id, lead)));
+                troubles.extend(peer.facts.and_then(|facts| corrected_clock(&member.id, facts.correction)));
             }
         }
-        if !self.has_stepped(cx.now) {
+        troubles.extend(corrected_clock(&me.id, self.time.correction()));
+        if !self.has_stepped(self.clock(cx)) {
             troubles.extend(wrong_clocks(&me.id, &leads, tolerance(cx)));
         }
         troubles
     }
 
-    /// Whether most clocks disagree with that of this node.
-    pub fn is_own_clock_wrong<S>(&self, cx: &Context<S>) -> bool {
-        let leads = Vec::from_iter(self.peers.iter().filter_map(|(id, peer)| Some((id, peer.lead?))));
-        let me = &cx.membership.me().id;
-        let is_own = |it: &Trouble| it.member == *me && matches!(it.kind, TroubleKind::WrongClock(_));
-        !leads.is_empty()
-            && !self.has_stepped(cx.now)
-            && wrong_clocks(me, &leads, tolerance(cx)).iter().any(is_own)
+    /// The machine's clocks in this turn.
+    fn clock<S>(&self, cx: &Context<S>) -> Now {
+        self.time.clock.unwrap_or(cx.now)
     }
 
     fn has_stepped(&self, now: Now) -> bool {
         let expected = self.steady.wall.after(now.mono.since(self.steady.mono));
-        Duration::from_millis(now.wall.0.abs_diff(expected.0)) > CLOCK_NOISE
+        now.wall.0.abs_diff(expected.0) > TIME_SLACK_MILLIS
     }
 
     /// Drops all readings after a step. They cannot be adjusted, because a machine that has slept sees a step, too.
     fn follow_own_clock<S>(&mut self, cx: &Context<S>) {
-        if self.has_stepped(cx.now) {
-            self.steady = cx.now;
+        if self.has_stepped(self.clock(cx)) {
+            self.steady = self.clock(cx);
+            self.time.on_step(cx.now.mono);
             self.peers.values_mut().for_each(|peer| peer.lead = None);
             self.announce(cx);
         }
@@ -282,18 +330,28 @@ impl Checkups {
         let note = CheckupNote {
             run: self.run,
             edition: self.edition,
-            wall: cx.now.wall,
+            wall: self.clock(cx).wall,
             damage: self.damage,
             asks: asks.then_some(CheckupQuestion { run: self.run, asked: cx.now.mono.0 }),
             answers,
         };
-        cx.out.send(to, Message::Checkup(Box::new(note)));
+        let message = match self.keeps_time {
+            true => Message::TimedCheckup(Box::new(note), self.own_facts(cx)),
+            false => Message::Checkup(Box::new(note)),
+        };
+        cx.out.send(to, message);
     }
 }
 
 /// A member with other policies exchanges no data, but its damage and its clock still need attention.
 fn is_member<S>(cx: &Context<S>, id: &NodeId) -> bool {
     cx.membership.member(id).is_some_and(|member| member.state != MemberState::Forgotten)
+}
+
+fn corrected_clock(member: &NodeId, correction: i64) -> Option<Trouble> {
+    let kind = TroubleKind::CorrectedClock(correction.saturating_neg());
+    (Duration::from_millis(correction.unsigned_abs()) > CLOCK_NOISE)
+        .then(|| Trouble { member: member.clone(), kind })
 }
 
 fn tolerance<S>(cx: &Context<S>) -> Duration {

@@ -17,6 +17,8 @@ pub(super) struct CheckupFacts {
     /// Some clock differs, and only the other clocks can tell which one is wrong.
     pub needs_witnesses: bool,
     pub is_clock_known: bool,
+    /// This node needs its clock to decide the time, and has no reading.
+    pub is_vote_missing: bool,
 }
 
 pub(super) fn is_to_be_asked(member: CheckupFacts) -> bool {
@@ -26,7 +28,7 @@ pub(super) fn is_to_be_asked(member: CheckupFacts) -> bool {
     // A clock may be corrected without a step.
     let may_have_recovered = member.has_finding && member.is_answer_old;
     let is_witness = member.needs_witnesses && !member.is_clock_known;
-    is_its_turn || is_unmet || may_have_recovered || is_witness
+    is_its_turn || is_unmet || may_have_recovered || is_witness || member.is_vote_missing
 }
 
 #[cfg(test)]
@@ -38,6 +40,7 @@ mod tests {
         let sound = CheckupFacts { is_neighbour: true, is_answer_old: true, ..CheckupFacts::default() };
         for (member, expected) in [
             (sound, false),
+            (CheckupFacts { is_vote_missing: true, ..sound }, true),
             (CheckupFacts { is_round: true, ..sound }, true),
             (CheckupFacts { is_round: true, is_neighbour: false, ..sound }, false),
             (CheckupFacts { has_other_policies: true, ..sound }, true),

@@ -64,7 +64,7 @@ proptest! {
         prop_assert_eq!(is_data(&frames[0]), matches!(
             message,
             Message::Push(_) | Message::Step(_) | Message::Sync(_) | Message::Repair(_) | Message::Renewal(_)
-                | Message::Call(_)
+                | Message::Call(_) | Message::ReservedWrite(..)
         ));
         prop_assert_eq!(open_alone(frames[0].clone()), Ok(Some(message)));
     }

@@ -118,7 +118,7 @@ kinds! {
     41 "durable-request"        DurableRequest       => Replication Control    Handshake false;
     42 "call"                   Call                 => Queues      Data       Members   false;
     43 "claim"                  Claim                => Queues      Control    Members   false;
-    44 "checkup"                Checkup              => Gossip      Control    Anybody   false;
+    44 "checkup"                Checkup | TimedCheckup => Gossip      Control    Anybody   false;
     45 "reserve"                Reserve              => Sync        Control    Handshake true;
     46 "reserved-write"         ReservedWrite        => Sync        Data       Handshake true;
     47 "reservation-reply"      ReservationReply     => Sync        Control    Handshake false;

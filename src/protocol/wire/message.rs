@@ -131,6 +131,21 @@ pub enum Message {
     ReservedWrite(Repair, u64),
     /// Confirms that write, or refuses either message. The number is that of the request.
     ReservationReply(u64, ReservationState),
+    /// Takes the place of [`Message::Checkup`] once all members keep one time.
+    TimedCheckup(Box<CheckupNote>, ClockFacts),
+}
+
+/// The facts by which others weigh the clock and the time of a node.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
+pub struct ClockFacts {
+    /// The milliseconds by which its time is ahead of its wall clock.
+    pub(crate) correction: i64,
+    /// Whether its time has agreed with another node since its start.
+    pub(crate) is_checked: bool,
+    /// Whether it has an address, and is not metered. Any other node is a *shop*.
+    pub(crate) is_server: bool,
+    /// Whether its kernel says that a service such as NTP sets the clock.
+    pub(crate) is_synchronized: bool,
 }
 
 /// The marks on the disk of a handshake's sender.

@@ -443,3 +443,17 @@ fn writes_of_a_former_policy_keep_their_order() {
         story.get(C, "old").breaks(rule);
     }
 }
+
+#[test]
+fn nodes_go_by_the_clock_of_most_and_one_wrong_clock_moves_nobody() {
+    let story = Story::lww().with(|settings| settings.keep_one_time = true);
+    let errors =
+        |node, clock: i64, time: i64| Event::ClockErrors { node, clock: clock * 1000, time: time * 1000 };
+    let ahead = story.clone().event(errors(C, 50, 50));
+
+    ahead.clone().wait(5).event(errors(C, 50, 0)).wait(20).put(A, "v").get(A, "v").passes();
+    ahead.clone().wait(20).breaks(Rule::OneTime);
+    ahead.clone().isolate(C).wait(20).put(A, "v").get(A, "v").passes();
+    ahead.clone().isolate(C).event(errors(A, 0, 50)).wait(1).breaks(Rule::OneTime);
+    ahead.event(errors(B, 50, 50)).event(errors(A, 0, 50)).wait(20).put(A, "v").get(A, "v").passes();
+}

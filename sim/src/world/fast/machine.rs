@@ -120,7 +120,8 @@ impl FastMachine {
         inputs: Vec<Input>,
     ) -> Result<TurnOutcome, StorageError> {
         let node = self.node.as_mut().expect("only running nodes take turns");
-        let now = harness.now(number, at);
+        let now = node.read_clock(harness.clock(number, at), harness.is_synchronized(number));
+        harness.set_time_base(at, number, node.time_base());
         let fails = match self.armed {
             Boundary::IoError => Some(Fails::AtPersist),
             Boundary::DiskFull => Some(Fails::AtApply),
@@ -136,6 +137,7 @@ impl FastMachine {
         }
         node.store_mut().set_persist_takes(harness.turn_duration(number, at, true));
         let flushed = node.flush(now)?;
+        harness.set_time_base(at, number, node.time_base());
         let until = at + flushed.persist_takes.max(harness.turn_duration(number, at, false));
         let wakeup = node.next_wakeup();
         assert!(wakeup.is_none_or(|wakeup| wakeup > now.mono), "every timer that was due has fired");

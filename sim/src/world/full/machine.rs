@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::pin::pin;
 
 use reknit::internals::driver::{Clock, LoopEnd, RequestEnvelope, TurnObserver, run};
+use reknit::internals::model::{Instant, TimeBase};
 use reknit::internals::model::{NodeId, Now, RequestId};
 use reknit::internals::node::{Input, Output, Pulse};
 use reknit::internals::protocol::link::Notary;
@@ -114,6 +115,15 @@ impl OutputReporter {
 }
 
 impl TurnObserver for OutputReporter {
+    fn is_clock_synchronized(&mut self, _now: Instant) -> bool {
+        self.world.state().harness.is_synchronized(self.node)
+    }
+
+    fn set_time_base(&mut self, base: TimeBase) {
+        let at = self.world.at();
+        self.world.state().harness.set_time_base(at, self.node, base);
+    }
+
     fn set_pulse(&mut self, pulse: Pulse) {
         self.pulse = self.world.state().harness.has_small_turns().then_some(pulse);
     }

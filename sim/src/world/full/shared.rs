@@ -201,7 +201,7 @@ impl Surroundings for SharedWorld {
     }
 
     fn now(&self, node: usize, at: Duration) -> Now {
-        self.state().harness.now(node, at)
+        self.state().harness.clock(node, at)
     }
 
     fn when(&self, node: usize, mono: Instant) -> Duration {

@@ -57,7 +57,9 @@ pub(super) struct StoreCalls {
     signals: Vec<signals::OpenSignal>,
     /// The time until which stores may work on calls whose clients are gone.
     abandoned_until: Duration,
-    memory: ClientMemory,
+    pub(super) memory: ClientMemory,
+    /// Whether the last export is from another cluster.
+    pub(super) is_export_foreign: bool,
     facts: CallFacts,
 }
 
@@ -106,6 +108,7 @@ impl Harness {
                 self.referee.lock().call_began(id, commands);
                 self.histories.call_began(id, at, &self.nodes[node].settings.id, commands);
             }
+            self.follow_transfer(at, node, &call.kind);
             self.witness_call(at, node, id, &call.kind);
             self.calls.open.insert(id, open);
         } else {

@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use crate::scenario::calls::CallKind;
 use reknit::internals::model::{Address, Dot, Entry, Key, Member, Origin, Request, Stamp, Version, WallTime};
 use reknit::internals::storage::memory::Memory;
 use reknit::internals::storage::rows::{self, MemberRow};
@@ -39,16 +40,36 @@ impl Harness {
             Some(Entry { key: Key::new([prefix, number.to_string().as_bytes()].concat()).ok()?, version })
         };
         let entries: Vec<Entry> = (1..=count).filter_map(entry).collect();
-        // To the oracle, each version is a write whose reply was lost.
-        for Entry { key, .. } in &entries {
+        self.expect_foreign(at, node, &entries);
+        let request = Request::Import { entries };
+        self.send_request(at, node, ClientRequest::operator("import", request));
+    }
+
+    /// Notes where an export comes from, and lets the checks expect the values of one from another cluster.
+    pub(super) fn follow_transfer(&mut self, at: Duration, node: usize, call: &CallKind) {
+        let is_copy = self.nodes[node].copy.is_some();
+        match call {
+            CallKind::Export(_) => self.calls.is_export_foreign = is_copy,
+            CallKind::Import if self.calls.is_export_foreign && !is_copy => {
+                let mut entries = self.calls.memory.lock().export.clone();
+                entries.retain(|entry| !entry.version.tombstone);
+                self.expect_foreign(at, node, &entries);
+            }
+            _ => {}
+        }
+    }
+
+    /// To the checks, each of these versions is a write whose reply was lost.
+    fn expect_foreign(&mut self, at: Duration, node: usize, entries: &[Entry]) {
+        for Entry { key, version } in entries {
             self.clients.requests += 1;
-            let put = requests::put(key.clone(), "imported", &WriteOptions::default(), None);
+            let value = String::from_utf8_lossy(&version.value);
+            let put = requests::put(key.clone(), &value, &WriteOptions::default(), None);
             self.oracle.invoked(at, OpId(self.clients.requests), &self.nodes[node].name, &put);
             self.oracle.lost(OpId(self.clients.requests));
         }
-        let request = Request::Import { entries };
-        self.witness_request(at, node, self.clients.requests + 1, &request);
-        self.send_request(at, node, ClientRequest::operator("import", request));
+        self.clients.requests += 1;
+        self.witness_request(at, node, self.clients.requests, &Request::Import { entries: entries.to_vec() });
     }
 
     /// Starts a second cluster from a backup. Its seed nodes name only each other.

@@ -21,7 +21,7 @@ const ROUND_INTERVAL: Duration = Duration::from_secs(10);
 /// The ids of these requests. They are no requests of clients, so no other check sees them.
 const ROUND_IDS: std::ops::Range<u64> = 1 << 38..1 << 39;
 /// The beginnings of the names of events after which nodes have news for each other.
-const UNSETTLING_EVENTS: [&str; 5] = ["member-", "level-", "record-", "forgotten-", "disk-"];
+const UNSETTLING_EVENTS: [&str; 6] = ["time-", "member-", "level-", "record-", "forgotten-", "disk-"];
 
 #[derive(Debug, Default)]
 pub(super) struct HealthMonitor {
@@ -126,6 +126,12 @@ impl Harness {
             members.push(MemberHealth {
                 id: node.settings.id.clone(),
                 wall: self.now(number, at).wall.0.min(1 << 60) as i64,
+                clock_lead: self
+                    .clock(number, at)
+                    .wall
+                    .0
+                    .wrapping_sub(self.now(number, at).wall.0)
+                    .cast_signed(),
                 settings: [node.settings.policies.digest(), node.placement.placement.digest()],
                 has_quarantine: !status.quarantined.is_empty(),
             });
@@ -142,6 +148,7 @@ impl Harness {
             clock_error,
             had_wrong_clock: bounds.behind_max + bounds.ahead_max + clock_error > bounds.drift_max,
             has_frozen_clock: self.membership.calm_since.is_none() && has(|it| matches!(it, Step::Freeze(_))),
+            has_only_servers: !self.has_sites(),
             had_corruption: has(Step::may_corrupt),
         }
     }

@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use reknit::internals::config::Config;
+use reknit::internals::model::TimeBase;
 use reknit::internals::model::{ClusterRules, Mode, Policies, WallTime};
 use reknit::internals::node::Settings;
 use reknit::internals::node::rules::StartRules;
@@ -64,6 +65,7 @@ pub struct SimNode {
     pub started_at: Duration,
     /// The wall clock at that time.
     pub(super) wall_at_start: WallTime,
+    pub(super) time_base: TimeBase,
     /// Time at which the node's latest turn ends.
     pub busy_until: Duration,
 }
@@ -92,6 +94,10 @@ pub enum NodePower {
 /// Everything that a node needs to start.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
+    /// See [`Clocks::are_compared`](crate::scenario::Clocks::are_compared).
+    pub compares_clocks: bool,
+    /// The bytes of rows that its disk holds.
+    pub disk_size: Option<u32>,
     /// The node's settings.
     pub settings: Settings,
     /// Seed of the node's random numbers.
@@ -125,6 +131,7 @@ impl SimNode {
             is_crash_armed: false,
             is_removed: false,
             wall_at_start: WallTime::default(),
+            time_base: TimeBase::default(),
             isolate_on: None,
             was_disk_replaced: false,
             is_bootstrapping: false,

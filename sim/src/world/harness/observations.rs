@@ -33,6 +33,7 @@ impl Harness {
     /// A node starts. Returns everything that it needs to start. Its monotonic clock is zero at `at`.
     pub fn node_started(&mut self, at: Duration, node: usize) -> NodeStart {
         self.close_connections(node);
+        self.set_time_base(at, node, reknit::internals::model::TimeBase::default());
         self.note_start_of_process(at, node);
         self.follow_release(node);
         self.note_start_for_calls(node);
@@ -75,7 +76,13 @@ impl Harness {
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
-        NodeStart { settings, rng, past: past.or(restored) }
+        NodeStart {
+            settings,
+            rng,
+            past: past.or(restored),
+            compares_clocks: self.scenario.clocks.are_compared,
+            disk_size: self.disk_size(node),
+        }
     }
 
     /// Whether all other nodes have left, the disk of this one does not tell so, and it or its partitions would wait for them.

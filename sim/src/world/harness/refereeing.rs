@@ -22,13 +22,15 @@ impl Harness {
     pub(crate) fn tap(&self, node: usize) -> Option<TurnTap> {
         let rules = self.nodes[node].placement.placement.clone();
         let config = &self.scenario.config;
-        let size = config
-            .disk_size
-            .filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name));
-        let mut tap = TurnTap::new(self.referee.clone(), node, rules, size);
+        let mut tap = TurnTap::new(self.referee.clone(), node, rules);
         tap.turn_rows = config.turn_rows;
         tap.sightings = self.details.as_ref().map(|details| details.sightings[node].clone());
         self.nodes[node].copy.is_none().then_some(tap)
+    }
+
+    pub(super) fn disk_size(&self, node: usize) -> Option<u32> {
+        let config = &self.scenario.config;
+        config.disk_size.filter(|_| config.small_disk.as_ref().is_none_or(|it| *it == self.nodes[node].name))
     }
 
     /// A record was corrupted on a disk that names these members.

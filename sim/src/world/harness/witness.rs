@@ -6,7 +6,9 @@ pub(in crate::world) mod pace;
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::clocks::START_MILLIS;
 use bytes::Bytes;
+use reknit::internals::model::Now;
 use reknit::internals::model::{Key, Placement, Reply, Request};
 use reknit::internals::node::Event as LoggedEvent;
 use reknit_judge::{Action, Context, Event, History, NewDisk, Operation};
@@ -20,6 +22,9 @@ use crate::check::{Finding, Site};
 use crate::scenario::calls::CallKind;
 use crate::scenario::{Scenario, Step};
 use crate::world::order::Order;
+
+/// A smaller change of the error of a clock, in milliseconds, comes from its granularity.
+const CLOCK_NEWS_MIN: u64 = 250;
 
 /// The ids of the final reads begin here, apart from those of the scenario's requests.
 const FINAL_IDS: u64 = 1 << 39;
@@ -40,6 +45,8 @@ pub(super) struct RunWitness {
     written: BTreeMap<Bytes, usize>,
     /// The time of the last reading of the clocks.
     clocks_read: Option<Duration>,
+    /// By node, the errors of its clock and of its time, as the history has them.
+    clock_errors: BTreeMap<usize, [i64; 2]>,
     /// The nodes with a backup, and those whose disk has data.
     backed_up: BTreeSet<usize>,
     used_disks: BTreeSet<usize>,
@@ -106,6 +113,15 @@ impl Harness {
     /// Reads all wall clocks. This must happen before and after one is changed.
     pub(super) fn witness_clocks(&mut self, at: Duration) {
         self.witness.clocks_read = Some(at);
+        let error = |now: Now| now.wall.0.wrapping_sub(START_MILLIS + at.as_millis() as u64).cast_signed();
+        for node in 0..self.nodes.len() {
+            let errors = [error(self.clock(node, at)), error(self.now(node, at))];
+            let told = self.witness.clock_errors.entry(node).or_default();
+            if told.iter().zip(errors).any(|(told, error)| told.abs_diff(error) > CLOCK_NEWS_MIN) {
+                *told = errors;
+                self.witness(at, node, Event::ClockErrors { node, clock: errors[0], time: errors[1] });
+            }
+        }
         for node in 0..self.nodes.len() {
             let shown = self.now(node, at).wall.0;
             self.witness.history.events.push((at, Event::Clock(node, shown)));

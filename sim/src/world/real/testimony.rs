@@ -26,6 +26,7 @@ impl RealTestimony {
         // A busy machine can delay any write for any time.
         let settings = reknit_judge::Settings {
             delivery_time: Duration::MAX,
+            hides_corrections: true,
             ..pace::settings_of(scenario, &settings::settings(scenario)[0])
         };
         let history = History {

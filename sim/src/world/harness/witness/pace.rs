@@ -52,6 +52,8 @@ pub(in crate::world) fn settings_of(
             || scenario.disks.past_starts >= STARTS_KEPT
             || config.has_old_deletes,
         has_old_deletes: config.has_old_deletes,
+        keep_one_time: has_equal_clocks(scenario) && !has_earlier_release,
+        hides_corrections: false,
         may_split_votes: has_earlier_release,
         share_a_keeper: !scenario.sites.are_used() && !has_earlier_release,
         majority_prefixes: node.majority_prefixes.iter().map(|prefix| prefix.to_vec().into()).collect(),
@@ -112,6 +114,14 @@ pub(super) fn disturbances(scenario: &Scenario) -> Vec<(Duration, Event)> {
         .into_iter()
         .flat_map(|(start, end)| [(start, Event::Disturbed(true)), (end, Event::Disturbed(false))]);
     events.filter(|(at, _)| *at < Duration::MAX).collect()
+}
+
+fn has_equal_clocks(scenario: &Scenario) -> bool {
+    let clocks = &scenario.clocks;
+    let mut models = clocks.nodes.iter().map(|(_, model)| model).chain([&clocks.all]);
+    let is_exact =
+        models.all(|it| it.drift_ppm.abs() <= 1000 && it.granularity <= Duration::from_millis(250));
+    clocks.are_compared && clocks.synchronized.is_empty() && is_exact && !scenario.sites.are_used()
 }
 
 fn has_known_pace(scenario: &Scenario) -> bool {
