@@ -6,6 +6,8 @@ about: >
 cluster:
   nodes: a b c
 
+clocks: { compared: false }
+
 timeline:
   - 1s  put a k/1 now
   - 1s  put a k/2 now

@@ -10,6 +10,8 @@ network:  { delay: 1ms..20ms, loss: 5% }
 workload: { clients: 2, keys: 20, rate: 20/s, mix: put 6 get 3 delete 1 }
 
 # A node refuses writes during its first copy, so the steps begin after it.
+clocks: { compared: false }
+
 timeline:
   - 4s    put a k/1..30
   - 5s    put b color red

@@ -8,6 +8,8 @@ cluster:
 
 network: { delay: 1ms..50ms, loss: 5%, duplicate: 5%, tail: 1% }
 
+clocks: { compared: false }
+
 timeline:
   - 1s     put a k/1..40
   - 5s     crash c

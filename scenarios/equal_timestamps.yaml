@@ -8,7 +8,7 @@ cluster:
   nodes: a b c
 
 network: { delay: 1ms..5ms }
-clocks:  { granularity: 100ms }
+clocks:  { compared: false, granularity: 100ms }
 
 timeline:
   - 1s    freeze a

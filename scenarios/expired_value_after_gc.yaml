@@ -7,7 +7,7 @@ cluster:
   config: { sync_interval: 1s, gossip_interval: 500ms, tombstone_grace: 1s }
 
 network: { delay: 1ms..10ms }
-clocks: { c: { skew: -4s } }
+clocks: { compared: false, c: { skew: -4s } }
 
 timeline:
   - 1s  put a session/1 open ttl=3s

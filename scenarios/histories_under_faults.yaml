@@ -12,6 +12,8 @@ cluster:
 
 network: { delay: 1ms..20ms, loss: 2%, duplicate: 2% }
 
+clocks: { compared: false }
+
 timeline:
   - 500ms  freeze a
   - 500ms  freeze b

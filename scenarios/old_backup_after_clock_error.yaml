@@ -9,6 +9,8 @@ cluster:
 
 network: { delay: 1ms..10ms }
 
+clocks: { compared: false }
+
 timeline:
   - 1s  put a k/1..20
   - 1s  put a size small

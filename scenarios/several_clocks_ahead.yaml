@@ -9,6 +9,8 @@ cluster:
 
 network: { delay: 1ms..10ms }
 
+clocks: { compared: false }
+
 timeline:
   - 1s  put a first yes
   - 2s  jump b +1576800000s

@@ -9,6 +9,8 @@ cluster:
 
 network: { delay: 1ms..10ms }
 
+clocks: { compared: false }
+
 timeline:
   - 1s  put b size small
   - 1s  put b gone yes

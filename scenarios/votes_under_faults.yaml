@@ -9,6 +9,8 @@ cluster:
 
 network: { delay: 1ms..20ms, loss: 2%, duplicate: 2% }
 
+clocks: { compared: false }
+
 timeline:
   - 1s     freeze a
   - 1s     freeze b

@@ -43,8 +43,8 @@ impl<'a> Case<'a> {
         };
         has_lived
             || has_passed(write.stamps.0.0)
-            || self.excuses(Limit::ClockBehind, || has_passed(writer_clock()))
-            || self.excuses(Limit::ClocksDiffer, || time_of_peers().is_some_and(has_passed))
+            || self.excuses(Limit::WrongTime, || has_passed(writer_clock()))
+            || self.excuses(Limit::WrongTime, || time_of_peers().is_some_and(has_passed))
     }
 
     /// A node that catches up sends the commands on a collection to its keeper.
@@ -79,7 +79,7 @@ impl<'a> Case<'a> {
         let restarts = |life: &Write, add: &Write| {
             self.may_see(life, add.at) && self.may_expire(life, add.at) && is_alone(add.at)
         };
-        self.excuses(Limit::EarlyZero, || {
+        self.excuses(Limit::WrongTime, || {
             mortal.any(|life| self.possible(adds).any(|add| restarts(life, add)))
         })
     }

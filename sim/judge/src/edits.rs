@@ -110,7 +110,7 @@ impl<'a> Case<'a> {
             && head.at.ended < edit.at.began
             && !self.may_rest_on_rival(head, edit)
             && !self.excuses(Limit::StaleBranch, is_unprotected)
-            && !self.excuses(Limit::ClockAhead, seems_later)
+            && !self.excuses(Limit::WrongTime, seems_later)
             && !self.excuses(Limit::MajorityLost, || {
                 [head, edit].iter().any(|it| self.cluster.did_rules_differ(self.subject.key, it.at.began))
             })

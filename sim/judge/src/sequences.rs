@@ -22,7 +22,7 @@ impl<'a> Case<'a> {
         let mut lives = self.earlier(&facts.string.puts).chain(self.earlier(&facts.renewals));
         let is_being_evicted =
             self.earlier(&facts.evictions).any(|eviction| eviction.at.ended >= self.cluster.settled);
-        if is_being_evicted || self.excuses(Limit::ClocksDiffer, || lives.any(is_between_clocks)) {
+        if is_being_evicted || self.excuses(Limit::WrongTime, || lives.any(is_between_clocks)) {
             return Ok(());
         }
         let name = &self.cluster.settings.nodes[other.at.node];

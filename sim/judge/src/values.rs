@@ -74,7 +74,7 @@ impl<'a> Case<'a> {
             return has_expired;
         }
         let Some(last) = self.earlier(&facts.renewals).next() else { return false };
-        // `limit:elements-outlive`: a clock that is far behind can set a deadline before the timestamp of the element.
+        // `limit:wrong-time`: a clock that is far behind can set a deadline before the timestamp of the element.
         let clocks = &self.cluster.clocks;
         let setter = clocks.range(last.at.node, last.at.began, last.at.ended).0;
         let deadline = last.ttl().map_or(u64::MAX, |ttl| setter.saturating_add(ttl.as_millis() as u64));
@@ -192,7 +192,7 @@ impl<'a> Case<'a> {
             let are_values = !is_delete(winner) && !is_delete(loser);
             (are_values && self.wins_vote(winner, loser)).then_some(Rule::Vote)
         } else {
-            (is_later && !self.excuses(Limit::ClockAhead, || self.was_ahead(loser, winner)))
+            (is_later && !self.excuses(Limit::WrongTime, || self.was_ahead(loser, winner)))
                 .then_some(Rule::LastWriter)
         };
         // After the garbage collection of a key, a write with any timestamp creates it again.

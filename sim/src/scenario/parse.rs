@@ -602,7 +602,7 @@ fn name(text: &str) -> Result<String, String> {
 }
 
 fn node_name(text: &str) -> Result<(), String> {
-    const RESERVED: [&str; 4] = ["everywhere", "skew", "granularity", "drift"];
+    const RESERVED: [&str; 6] = ["everywhere", "skew", "granularity", "drift", "synchronized", "compared"];
     let plain = |c: char| c.is_ascii_alphanumeric() || "_-".contains(c);
     if RESERVED.contains(&text) {
         return Err(format!("'{text}' is a reserved word and cannot name a node"));

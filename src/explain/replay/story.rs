@@ -19,7 +19,8 @@ const LEAD_MAX: u64 = 600_000;
 /// A longer value is replaced.
 const VALUE_BYTES_MAX: usize = 200;
 /// The names that a scenario refuses.
-const RESERVED: [&str; 6] = ["everywhere", "anywhere", "skew", "granularity", "drift", "workload"];
+const RESERVED: [&str; 8] =
+    ["everywhere", "anywhere", "skew", "granularity", "drift", "synchronized", "compared", "workload"];
 
 /// The choices of the one who asks for a scenario.
 #[derive(Clone, Debug, Default)]
@@ -239,7 +240,9 @@ impl<'a> ReplayStory<'a> {
             let strategy = policy.strategy().map(|it| format!(":{}", it.name())).unwrap_or_default();
             lines.push(format!("  config: {{ policies: \"={}{strategy}\" }}", policy.name()));
         }
-        lines.push(format!("clocks: {{ granularity: {TICK}ms }}\n\ntimeline:"));
+        // The timestamps show that the leads counted, so the nodes of the story must not correct them.
+        let uncorrected = if by_age.iter().any(|node| self.lead(*node) > 0) { ", compared: false" } else { "" };
+        lines.push(format!("clocks: {{ granularity: {TICK}ms{uncorrected} }}\n\ntimeline:"));
         for node in by_age.into_iter().filter(|node| self.lead(*node) > 0) {
             lines.push(format!(
                 "  - {} skew {} +{}",

@@ -60,7 +60,7 @@ fn only_the_loss_of_a_member_with_the_write_excuses_a_majority_read() {
 #[test]
 fn an_earlier_write_wins_only_if_the_later_one_had_not_seen_it() {
     let story = Story::lww().skew(A, 30).put(A, "early");
-    story.clone().put(B, "late").settle().get(C, "early").needs(Limit::ClockAhead);
+    story.clone().put(B, "late").settle().get(C, "early").needs(Limit::WrongTime);
     story.get(B, "early").put(B, "late").settle().get(C, "early").breaks(Rule::LastWriter);
 
     let stamp = Some(Stamp(u64::MAX / 2, 0));
@@ -77,7 +77,7 @@ fn an_earlier_write_wins_only_if_the_later_one_had_not_seen_it() {
 #[test]
 fn nodes_disagree_only_about_a_deadline_between_their_clocks() {
     let story = Story::lww().skew(B, 50);
-    story.clone().put_for(A, "v", 30).settle().get(A, "v").get(B, "").needs(Limit::ClocksDiffer);
+    story.clone().put_for(A, "v", 30).settle().get(A, "v").get(B, "").needs(Limit::WrongTime);
     story.put_for(A, "v", 300).settle().get(A, "v").get(B, "").breaks(Rule::Durable);
 }
 
@@ -181,7 +181,7 @@ fn only_a_slow_clock_of_its_writer_shortens_the_life_of_a_value() {
         let put = Change::Put(bytes("v"), seconds(300));
         Story::lww().skew(slow, -600).write_with(A, put, Context::None, stamped).get(B, "")
     };
-    story(A).needs(Limit::ClockBehind);
+    story(A).needs(Limit::WrongTime);
     story(C).breaks(Rule::Durable);
 }
 
@@ -234,7 +234,7 @@ fn only_a_node_without_peers_starts_a_counter_again_by_its_wrong_clock() {
         .add(C, 1)
         .settle()
         .get(A, "1")
-        .needs(Limit::EarlyZero);
+        .needs(Limit::WrongTime);
     story.add(C, 1).settle().get(A, "1").breaks(Rule::Sum);
 }
 
