@@ -31,6 +31,7 @@ names! {
     WrongClock | CorrectedClock "clock-wrong",
     DisputedClock "clock-disputed",
     OtherSettings "settings-differ",
+    OtherMajorityPrefixes "prefixes-differ",
     OtherLevel "level-differs",
     ExpiringCertificate "certificate-expiring",
     ExpiredCertificate "certificate-expired",
@@ -116,6 +117,9 @@ pub(super) fn trouble_text(
                 difference.unwrap_or("other `policies` or `placement` rules")
             )
         }
+        TroubleKind::OtherMajorityPrefixes => format!(
+            "{id} has other `majority_prefixes` than this node; a lock below them can have two holders until all nodes have the same"
+        ),
         TroubleKind::FormerMember => format!(
             "this node was restored from a backup, and has not met its member {id} or that cluster since; until then it frees no \
              deleted or expired data, and keeps its cluster level; if it is a separate cluster, run `reknit members remove {id}`"

@@ -32,6 +32,8 @@ pub enum TroubleKind {
     DisputedClock(i64),
     /// The member has other policies or placement rules than this node.
     OtherSettings,
+    /// The member has other `majority_prefixes` than this node.
+    OtherMajorityPrefixes,
     /// The member can only work at these cluster levels, and this node at none of them.
     OtherLevel(ProtocolRange),
     /// A certificate of the member will soon expire, at this time.

@@ -3,6 +3,7 @@
 use std::ops::Bound;
 
 use super::Node;
+use super::Settings;
 use crate::model::{
     Dot, Feature, Instant, Member, MemberState, NodeId, Now, RowDamage, TimeBase, Trouble, TroubleKind,
 };
@@ -21,8 +22,9 @@ pub(super) struct HealthPart {
 }
 
 impl HealthPart {
-    pub fn new(run: u64, is_partition: bool, now: Now) -> HealthPart {
-        let checkups = (!is_partition).then(|| Checkups::new(run, now));
+    pub fn new(run: u64, settings: &Settings, now: Now) -> HealthPart {
+        let checkups =
+            (!settings.is_partition).then(|| Checkups::new(run, settings.majority_prefixes.digest(), now));
         HealthPart { checkups, of_partitions: RowDamage::default(), rows_missed_at: None }
     }
 
@@ -32,7 +34,7 @@ impl HealthPart {
 }
 
 impl<S: Storage> Node<S> {
-    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote, facts: Option<ClockFacts>) {
+    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote, facts: Option<(ClockFacts, u64)>) {
         self.follow_time_support();
         if let Some(checkups) = &mut self.health.checkups {
             checkups.on_note(&mut self.cx, from, note, facts);

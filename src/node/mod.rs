@@ -207,7 +207,7 @@ impl<S: Storage> Node<S> {
             deletes: deletes::DeletePart::load(&mut cx, &mut handshakes, &timing)?,
             collections: collections::CollectionPart::new(index),
             queues: queues::QueueState::default(),
-            health: health::HealthPart::new(handshakes.run(), settings.is_partition, now),
+            health: health::HealthPart::new(handshakes.run(), &settings, now),
             cx,
             handshakes,
             restart_turn: None,

@@ -146,3 +146,22 @@ fn a_node_with_a_wrong_clock_goes_by_the_time_of_the_others_also_while_it_is_cut
         }
     }
 }
+
+#[test]
+fn a_member_with_other_majority_prefixes_is_named_until_it_has_the_same() {
+    let mut cluster = TestCluster::new(1, 3, &config(&[("majority_prefixes", "locks/,jobs/")]));
+    for (prefixes, expected) in
+        [("locks/", [&["node2"][..], &["node0", "node1"]]), ("jobs/,locks/", [&[], &[]])]
+    {
+        cluster.crash(2);
+        cluster.machines[2].settings.majority_prefixes =
+            config(&[("majority_prefixes", prefixes)]).majority_prefixes;
+        cluster.restart(2);
+        cluster.advance(10 * SECOND);
+        for (node, expected) in [0, 2].into_iter().zip(expected) {
+            let troubles = cluster.run(cluster.store(node).status()).unwrap().troubles;
+            assert!(troubles.iter().all(|it| it.kind == crate::model::TroubleKind::OtherMajorityPrefixes));
+            assert_eq!(Vec::from_iter(troubles.iter().map(|it| it.member.to_string())), expected);
+        }
+    }
+}

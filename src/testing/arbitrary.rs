@@ -296,7 +296,7 @@ fn vote_message() -> impl Strategy<Value = Message> {
                 Box::new(CheckupNote { run, edition, wall, damage, asks: question, answers: question });
             let facts =
                 ClockFacts { correction: asked.cast_signed(), is_checked: true, ..ClockFacts::default() };
-            if lost % 2 == 0 { Message::Checkup(note) } else { Message::TimedCheckup(note, facts) }
+            if lost % 2 == 0 { Message::Checkup(note) } else { Message::TimedCheckup(note, facts, edition) }
         }),
         dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(

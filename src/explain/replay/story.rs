@@ -241,7 +241,8 @@ impl<'a> ReplayStory<'a> {
             lines.push(format!("  config: {{ policies: \"={}{strategy}\" }}", policy.name()));
         }
         // The timestamps show that the leads counted, so the nodes of the story must not correct them.
-        let uncorrected = if by_age.iter().any(|node| self.lead(*node) > 0) { ", compared: false" } else { "" };
+        let uncorrected =
+            if by_age.iter().any(|node| self.lead(*node) > 0) { ", compared: false" } else { "" };
         lines.push(format!("clocks: {{ granularity: {TICK}ms{uncorrected} }}\n\ntimeline:"));
         for node in by_age.into_iter().filter(|node| self.lead(*node) > 0) {
             lines.push(format!(

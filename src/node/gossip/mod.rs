@@ -94,7 +94,9 @@ impl<S: Storage> Node<S> {
             Message::Ping(ping) => self.on_ping(from, ping)?,
             Message::Pong(pong) => self.on_pong(from, pong)?,
             Message::Checkup(note) => self.on_checkup(from, &note, None),
-            Message::TimedCheckup(note, facts) => self.on_checkup(from, &note, Some(facts)),
+            Message::TimedCheckup(note, facts, prefixes) => {
+                self.on_checkup(from, &note, Some((facts, prefixes)))
+            }
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::NoticeBatch(batch) => self.gossip.broadcasts.on_batch(cx, from, batch),
             Message::NoticeReceipt(receipt) => self.gossip.broadcasts.on_receipt(from, receipt),

@@ -1,4 +1,4 @@
-//! Checkups: two members read each other's wall clocks, and tell the damage of their rows.
+//! Checkups: two members read each other's wall clocks, and tell the damage of their rows and their `majority_prefixes`.
 //!
 //! From these readings, each node [decides its time](time_vote). It asks a peer only for one of these reasons:
 //! - They have just met, and one of them is a server.
@@ -55,6 +55,8 @@ pub(crate) struct Checkups {
     /// The number of changes of `damage`, and of steps of the clock.
     edition: u64,
     damage: RowDamage,
+    /// The digest of `majority_prefixes`.
+    prefixes: u64,
     /// The machine's clocks at their last step.
     steady: Now,
     time: OwnTime,
@@ -78,6 +80,7 @@ struct PeerCheckup {
     /// The lead of its wall clock over that of this node.
     lead: Option<ClockLead>,
     facts: Option<ClockFacts>,
+    prefixes: Option<u64>,
     answered: Instant,
     /// The open question. Only an answer to a message from this time on closes it.
     open: Option<(Instant, Asking)>,
@@ -113,11 +116,12 @@ impl PeerCheckup {
 }
 
 impl Checkups {
-    pub fn new(run: u64, now: Now) -> Checkups {
+    pub fn new(run: u64, prefixes: u64, now: Now) -> Checkups {
         Checkups {
             run,
             edition: 0,
             damage: RowDamage::default(),
+            prefixes,
             steady: now,
             time: OwnTime::default(),
             keeps_time: false,
@@ -159,8 +163,9 @@ impl Checkups {
         cx: &mut Context<S>,
         from: &NodeId,
         note: &CheckupNote,
-        facts: Option<ClockFacts>,
+        facts: Option<(ClockFacts, u64)>,
     ) {
+        let (facts, prefixes) = facts.unzip();
         if !is_member(cx, from) {
             return;
         }
@@ -177,6 +182,7 @@ impl Checkups {
         let is_latest = note.edition >= peer.edition;
         if is_latest {
             (peer.edition, peer.damage, peer.facts) = (note.edition, note.damage, facts);
+            peer.prefixes = prefixes;
         }
         let least = ClockLead::measured(note.wall, now.wall, Duration::ZERO).least;
         if facts.is_some()
@@ -286,6 +292,9 @@ impl Checkups {
                 name(TroubleKind::OtherSettings);
             }
             if let Some(peer) = self.peers.get(&member.id) {
+                if peer.prefixes.is_some_and(|theirs| theirs != self.prefixes) {
+                    name(TroubleKind::OtherMajorityPrefixes);
+                }
                 troubles.extend(peer.damage.troubles(&member.id));
                 leads.extend(peer.time_lead(self.time.correction()).map(|lead| (&member.id, lead)));
                 troubles.extend(peer.facts.and_then(|facts| corrected_clock(&member.id, facts.correction)));
@@ -336,7 +345,7 @@ impl Checkups {
             answers,
         };
         let message = match self.keeps_time {
-            true => Message::TimedCheckup(Box::new(note), self.own_facts(cx)),
+            true => Message::TimedCheckup(Box::new(note), self.own_facts(cx), self.prefixes),
             false => Message::Checkup(Box::new(note)),
         };
         cx.out.send(to, message);

@@ -131,8 +131,8 @@ pub enum Message {
     ReservedWrite(Repair, u64),
     /// Confirms that write, or refuses either message. The number is that of the request.
     ReservationReply(u64, ReservationState),
-    /// Takes the place of [`Message::Checkup`] once all members keep one time.
-    TimedCheckup(Box<CheckupNote>, ClockFacts),
+    /// Takes the place of [`Message::Checkup`] once all members keep one time. The number is a digest of `majority_prefixes`.
+    TimedCheckup(Box<CheckupNote>, ClockFacts, u64),
 }
 
 /// The facts by which others weigh the clock and the time of a node.
