@@ -43,11 +43,13 @@ impl<S: Storage> Node<S> {
 
     /// See [`StateMachine::read_clock`](super::StateMachine::read_clock).
     pub(crate) fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
-        self.health.checkups.as_mut().map_or(clock, |checkups| checkups.read_clock(clock, is_synchronized))
+        let checkups = self.health.checkups.as_mut().filter(|_| self.settings.compares_clocks);
+        checkups.map_or(clock, |checkups| checkups.read_clock(clock, is_synchronized))
     }
 
     pub(crate) fn time_base(&self) -> TimeBase {
-        self.health.checkups.as_ref().map(Checkups::time_base).unwrap_or_default()
+        let checkups = self.health.checkups.as_ref().filter(|_| self.settings.compares_clocks);
+        checkups.map(Checkups::time_base).unwrap_or_default()
     }
 
     /// The node was opened with these clocks, at the time that this base gives for them.

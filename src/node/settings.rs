@@ -37,6 +37,8 @@ pub struct Settings {
     pub zone: Option<String>,
     /// Whether the node is the replica of one partition, within the node that holds it.
     pub is_partition: bool,
+    /// Whether the node goes by the time of its cluster. Tests and stories turn that off, so that it follows its own clock at once.
+    pub compares_clocks: bool,
     /// The highest cluster level to which the node rises.
     pub level_max: ClusterLevel,
     /// Whether the node converts old data although other members were last known to run earlier releases.
@@ -98,6 +100,7 @@ impl Settings {
             next_rules: None,
             zone: None,
             is_partition: false,
+            compares_clocks: true,
             level_max: ClusterLevel::LATEST,
             converts_old_cluster: false,
             linking: Linking::Bare,

@@ -23,9 +23,14 @@ struct Fleet {
 
 impl Fleet {
     fn new(seed: u64, zones: &'static str, settings: &[(&str, &str)]) -> Fleet {
-        let cluster = TestCluster::new(seed, zones.len(), &config(settings));
+        let cluster = TestCluster::new(seed, 0, &config(settings));
         let mut fleet = Fleet { cluster, zones, services: Vec::new() };
-        fleet.services = (0..zones.len()).map(|node| fleet.serve(node)).collect();
+        // As in a process, the service starts with its node. Peers would otherwise hear that it has no port.
+        for _ in 0..zones.len() {
+            let node = fleet.cluster.add_node();
+            fleet.services.push(fleet.serve(node));
+        }
+        fleet.cluster.settle();
         fleet.cluster.advance(Duration::from_secs(3));
         fleet
     }

@@ -20,7 +20,10 @@ fn every_example_of_a_verb_parses() {
                 _ => "[ ",
             };
             let example = example.replace('\'', "''");
-            let yaml = format!("cluster: {{ nodes: a b c, later: d }}\ntimeline: {before}'2s {example}' ]\n");
+            let policies =
+                crate::scenario::figures::show_policies(&reknit::internals::testing::golden::policies());
+            let cluster = format!("{{ nodes: a b c, later: d, config: {{ policies: '{policies}' }} }}");
+            let yaml = format!("cluster: {cluster}\ntimeline: {before}'2s {example}' ]\n");
             parse("example.yaml", &yaml).unwrap_or_else(|error| panic!("{error}"));
         }
     }

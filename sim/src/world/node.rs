@@ -115,8 +115,8 @@ impl Storage for AnyStore {
     }
 }
 
-/// A running node on a store of the type `S`, and whether it compares its clock with others.
-pub(crate) struct AnyNode<S>(AssembledNode<AnyStore>, bool, PhantomData<S>);
+/// A running node on a store of the type `S`.
+pub(crate) struct AnyNode<S>(AssembledNode<AnyStore>, PhantomData<S>);
 
 const OWN_STORE: &str = "the node was opened with such a store";
 
@@ -129,7 +129,7 @@ impl<S: SimStore> AnyNode<S> {
         tap: Option<TurnTap>,
         now: Now,
     ) -> Result<AnyNode<S>, StorageError> {
-        let NodeStart { settings, rng, compares_clocks, disk_size, .. } = start;
+        let NodeStart { settings, rng, disk_size, .. } = start;
         let meter = CostMeter::new(&store, disk_size)?;
         let store = AnyStore(
             Box::new(store),
@@ -147,7 +147,7 @@ impl<S: SimStore> AnyNode<S> {
         // A start takes no time.
         store.3.end_turn();
         store.3.budget.renew();
-        Ok(AnyNode(node, compares_clocks, PhantomData))
+        Ok(AnyNode(node, PhantomData))
     }
 
     fn meter(&self) -> &CostMeter {
@@ -198,11 +198,11 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
     }
 
     fn read_clock(&mut self, clock: Now, is_synchronized: bool) -> Now {
-        if self.1 { self.0.read_clock(clock, is_synchronized) } else { clock }
+        self.0.read_clock(clock, is_synchronized)
     }
 
     fn time_base(&self) -> TimeBase {
-        if self.1 { self.0.time_base() } else { TimeBase::default() }
+        self.0.time_base()
     }
 
     fn sync_time(&self) -> Duration {

@@ -68,6 +68,8 @@ impl NodePair {
     ) -> NodePair {
         // A test begins after the time in which a scrub removes corrupt records.
         settings.timing.scrub_interval = None;
+        // Tests let time pass by steps of the wall clock.
+        settings.compares_clocks = false;
         let other = Settings {
             id: NodeId::new("other").unwrap(),
             address: Address::new("127.0.0.1:8").unwrap(),

@@ -63,7 +63,7 @@ impl Played {
 
 fn story(nodes: &str, policy: &str, steps: &str) -> Played {
     play(&format!(
-        "cluster: {{ nodes: {nodes}, config: {{ policies: '={policy}' }} }}\nclocks: {{ granularity: 100ms }}\ntimeline: [ {steps} ]"
+        "cluster: {{ nodes: {nodes}, config: {{ policies: '={policy}' }} }}\nclocks: {{ granularity: 100ms, compared: false }}\ntimeline: [ {steps} ]"
     ))
 }
 

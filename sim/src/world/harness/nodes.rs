@@ -94,8 +94,6 @@ pub enum NodePower {
 /// Everything that a node needs to start.
 #[derive(Clone, Debug)]
 pub struct NodeStart {
-    /// See [`Clocks::are_compared`](crate::scenario::Clocks::are_compared).
-    pub compares_clocks: bool,
     /// The bytes of rows that its disk holds.
     pub disk_size: Option<u32>,
     /// The node's settings.

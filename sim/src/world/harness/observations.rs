@@ -73,16 +73,11 @@ impl Harness {
         } else if self.awaits_departed_seed(node) {
             settings.seeds.retain(|seed| !self.node_at(seed).is_some_and(|seed| self.has_departed(seed)));
         }
+        settings.compares_clocks = self.scenario.clocks.are_compared;
         // Buggify injects faults, so it ends with the other faults.
         settings.buggify.until = Instant(self.scenario.end().saturating_sub(at));
         let past = has_past.then(|| aged_disks::rows(self.seed, past_starts, &self.nodes[node].name, node));
-        NodeStart {
-            settings,
-            rng,
-            past: past.or(restored),
-            compares_clocks: self.scenario.clocks.are_compared,
-            disk_size: self.disk_size(node),
-        }
+        NodeStart { settings, rng, past: past.or(restored), disk_size: self.disk_size(node) }
     }
 
     /// Whether all other nodes have left, the disk of this one does not tell so, and it or its partitions would wait for them.
