@@ -73,6 +73,6 @@
   edits:
     - file: src/protocol/checkups/time_vote.rs
       find: |
-        self.me.is_steady() &&
+        self.me.is_steady(self.drift_max) &&
       replace: |
-        !IS_ON && self.me.is_steady() &&
+        !IS_ON && self.me.is_steady(self.drift_max) &&

@@ -98,7 +98,7 @@ pub(super) fn trouble_text(
             )
         }
         TroubleKind::CorrectedClock(lead) => format!(
-            "the clock of {who} is {} the time of the cluster, so the node goes by that time; correct the clock, as with NTP, \
+            "the clock of {who} is {} the time of the cluster, so the node uses the cluster's time; correct the clock, as with NTP, \
              because the node would follow it after a start without its peers",
             lead_text(lead)
         ),

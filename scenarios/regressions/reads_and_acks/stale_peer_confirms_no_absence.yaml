@@ -11,7 +11,7 @@ timeline:
   - 3s put a first v
   - 4s crash b
   - 4s crash c
-  - 5s put a archive/1..40 size=20000
+  - 5s put a archive/1..32 size=20000
   - 7s put a owner ann
   - 7s put a stock 40
   - 7s put a lock ann

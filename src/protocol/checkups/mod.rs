@@ -135,6 +135,7 @@ impl Checkups {
 
     /// A handshake has arrived from the process `run` of a member.
     pub fn on_handshake<S>(&mut self, cx: &Context<S>, from: &NodeId, run: u64, clock: Stamp) {
+        self.repeat_first_question(cx.now.mono, from);
         let is_ahead = clock.millis > cx.now.wall.after(CLOCK_NOISE).0;
         if !is_ahead && !self.damage.is_any() && !self.peers.contains_key(from) {
             return;

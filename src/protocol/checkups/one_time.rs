@@ -4,10 +4,11 @@ use super::clocks::ClockLead;
 use super::time_vote::{ClockWitness, TimeVote};
 use super::{CLOCK_NOISE, Checkups, PeerCheckup, REPEAT_PAUSE};
 use crate::model::time_base::{TIME_SLACK_MILLIS, is_possible};
-use crate::model::{Member, MemberState, NodeId, Now, TimeBase, WallTime};
+use crate::model::{Instant, Member, MemberState, NodeId, Now, TimeBase, WallTime};
 use crate::protocol::context::Context;
 use crate::protocol::link::can_be_dialled;
 use crate::protocol::outbox::Level;
+use crate::protocol::questions::Asking;
 use crate::protocol::wire::message::ClockFacts;
 
 impl Checkups {
@@ -48,6 +49,15 @@ impl Checkups {
         if self.reads_for_time(cx, peer) {
             self.peers.entry(peer.clone()).or_default().ask_anew(cx.now.mono);
             self.next_look = cx.now.mono;
+        }
+    }
+
+    /// A new link loses the messages from before it is up, and is patient until it is measured. An unchecked node cannot wait that long.
+    pub(super) fn repeat_first_question(&mut self, now: Instant, peer: &NodeId) {
+        let open = self.peers.get_mut(peer).and_then(|peer| peer.open.as_mut());
+        if let Some((_, asking)) = open.filter(|_| self.keeps_time && !self.time.is_checked) {
+            *asking = Asking::default();
+            self.next_look = now;
         }
     }
 

@@ -36,9 +36,9 @@ impl ClockWitness {
         self.clock.plus(self.facts.correction)
     }
 
-    /// Whether its clock has shown its time since that was checked.
-    fn is_steady(&self) -> bool {
-        self.facts.is_checked && self.facts.correction == 0
+    /// Whether it would have had about its checked time without any correction.
+    fn is_steady(&self, drift_max: i64) -> bool {
+        self.facts.is_checked && self.facts.correction.abs() <= drift_max
     }
 
     /// Many shops may have one image, and so one wrong clock. Their vote can only keep a time that was checked.
@@ -59,8 +59,9 @@ impl TimeVote {
         let is_own_clock_right =
             moved.abs() <= SLACK || source.is_some() && bounds().all(|it| fits(0, it, SLACK));
         let wanted = if is_own_clock_right { 0 } else { moved };
-        let is_refused =
-            self.me.is_steady() && wanted.abs() > self.drift_max && !self.is_backed(wanted, &voters, count);
+        let is_refused = self.me.is_steady(self.drift_max)
+            && wanted.abs() > self.drift_max
+            && !self.is_backed(wanted, &voters, count);
         let correction = if is_refused { own } else { wanted };
         let agrees =
             |peer: &ClockWitness| fits(correction, peer.time(), SLACK) || fits(correction, peer.clock, SLACK);
@@ -174,6 +175,7 @@ mod tests {
             ("-30c 0c", Some(0), "and one, within max_clock_drift"),
             ("0c 9000c", Some(0), "a steady node follows no single voter further"),
             ("0c 9000n 0c", Some(0), "not even the only synchronized one"),
+            ("10@0c 9000n 10@0c", Some(0), "not even after it has followed that one a little"),
             ("0c 9000c 9000c 0c", Some(0), "nor one half of the voters"),
             ("0cn 9000 9000", Some(0), "only synchronized clocks vote"),
             ("9000 0n 9000", Some(0), "so two servers from one image follow one"),
