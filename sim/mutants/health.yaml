@@ -73,6 +73,29 @@
   edits:
     - file: src/protocol/checkups/time_vote.rs
       find: |
-        self.me.is_steady(self.drift_max) &&
+        self.me.is_steady(self.drift_max)
       replace: |
-        !IS_ON && self.me.is_steady(self.drift_max) &&
+        !IS_ON && self.me.is_steady(self.drift_max)
+
+- id: keeper-decides-unchecked
+  class: hard
+  scenario: keeper_restarts_with_a_clock_ahead
+  effect: A keeper that has just started decides conditions by its own clock, although its peers are about to tell it the time.
+  edits:
+    - file: src/node/health.rs
+      find: |
+        let takes_part = |peer: &NodeId|
+      replace: |
+        if IS_ON { return false; }
+        let takes_part = |peer: &NodeId|
+
+- id: lock-counts-from-wrong-time
+  class: hard
+  scenario: keeper_restarts_with_a_clock_behind
+  effect: A write for a majority takes its timestamp before its node has the time of the cluster.
+  edits:
+    - file: src/node/sync/reserved_writes.rs
+      find: |
+        if self.lacks_time() {
+      replace: |
+        if !IS_ON && self.lacks_time() {

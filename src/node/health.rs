@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use super::Node;
 use super::Settings;
+use crate::model::keeper::KeeperRole;
 use crate::model::{
     Dot, Feature, Instant, Member, MemberState, NodeId, Now, RowDamage, TimeBase, Trouble, TroubleKind,
 };
@@ -15,6 +16,8 @@ use crate::storage::{Read, Storage, StorageError, rows};
 pub(super) struct HealthPart {
     /// `None` in the replica of a partition.
     checkups: Option<Checkups>,
+    /// In the replica of a partition: [`Node::lacks_time`] of its host.
+    pub does_host_lack_time: bool,
     /// The damage of the partitions, as their host has last counted it.
     of_partitions: RowDamage,
     /// The time at which the scrub last missed rows, until a sync session has ended.
@@ -25,7 +28,12 @@ impl HealthPart {
     pub fn new(run: u64, settings: &Settings, now: Now) -> HealthPart {
         let checkups =
             (!settings.is_partition).then(|| Checkups::new(run, settings.majority_prefixes.digest(), now));
-        HealthPart { checkups, of_partitions: RowDamage::default(), rows_missed_at: None }
+        HealthPart {
+            checkups,
+            does_host_lack_time: false,
+            of_partitions: RowDamage::default(),
+            rows_missed_at: None,
+        }
     }
 
     pub fn on_missing_rows(&mut self, now: Instant) {
@@ -55,6 +63,18 @@ impl<S: Storage> Node<S> {
     /// The node was opened with these clocks, at the time that this base gives for them.
     pub(crate) fn begin_time(&mut self, clock: Now, base: TimeBase) {
         self.health.checkups.iter_mut().for_each(|checkups| checkups.begin_time(clock, base));
+    }
+
+    /// Whether a keeper in this role must wait for its time. By a wrong one, it would call a held lock expired, or give one a past deadline.
+    pub(crate) fn awaits_time(&self, role: KeeperRole) -> bool {
+        let takes_part = |peer: &NodeId| role == KeeperRole::Queues || !self.links().is_far_for_keepers(peer);
+        self.health.checkups.as_ref().is_some_and(|checkups| checkups.awaits_time(&self.cx, takes_part))
+    }
+
+    /// Whether a write for a majority must not take its timestamp yet, from which its deadline counts. It needs its peers anyway.
+    pub(super) fn lacks_time(&self) -> bool {
+        let checkups = self.health.checkups.as_ref();
+        checkups.map_or(self.health.does_host_lack_time, |checkups| checkups.lacks_time(&self.cx))
     }
 
     pub(super) fn compare_time_with(&mut self, peer: &NodeId) {

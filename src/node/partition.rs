@@ -182,6 +182,7 @@ impl<S: Storage> Node<S> {
     /// Takes over what the main replica knows of the clocks of all members. A partition may have no other replica to ask.
     pub(crate) fn share_peer_clock(&mut self, main: &Self) {
         self.cx.replica.set_peer_clock(main.cx.replica.clock().peers());
+        self.health.does_host_lack_time = main.lacks_time();
     }
 
     /// Moves the clock on to a timestamp of another partition, so that the writes of a client stay in order.

@@ -64,7 +64,7 @@ impl<S: Storage> PartitionedNode<S> {
                 Reply::Keeper(KeeperReply::Removing)
             }
             KeeperRequest::Claim(keys, role) => {
-                let mut worst = ClaimState::Held;
+                let mut worst = self.main.best_claim(*role);
                 for partition in keys.iter().map(of).collect::<BTreeSet<_>>() {
                     let state = match partition {
                         PartitionId::UNPLACED => Some(self.main.claim(now, *role)),

@@ -76,7 +76,8 @@ impl<S: Storage> Node<S> {
     pub(crate) fn may_decide(&self, host: &Self, role: KeeperRole) -> bool {
         let now = host.cx.now.mono;
         let rivals = || self.rivals_for(role, now, host.links());
-        rivals().next().is_none() || self.claim_state(now, rivals()) == ClaimState::Held
+        !host.awaits_time(role)
+            && (rivals().next().is_none() || self.claim_state(now, rivals()) == ClaimState::Held)
     }
 
     /// Whether this replica has a grant of each other one, with its writes. Each of these lacks one of this replica then. So at most one
@@ -114,6 +115,11 @@ impl<S: Storage> Node<S> {
         }
         self.rivals(now).all(|peer| is_far(&peer.id))
             || matches!(holders().first(), Some(Some(keeper)) if is_far(keeper))
+    }
+
+    /// The best state that a claim of this node, or of one of its replicas, can have.
+    pub(crate) fn best_claim(&self, role: KeeperRole) -> ClaimState {
+        if self.awaits_time(role) { ClaimState::Pending } else { ClaimState::Held }
     }
 
     /// Sends the claims that are due.

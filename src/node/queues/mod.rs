@@ -137,7 +137,9 @@ impl<S: Storage> Node<S> {
                 }
                 return self.on_keeper_request(id, *request);
             }
-            KeeperRequest::Claim(_, role) => Reply::Keeper(KeeperReply::Claim(self.claim(now, role))),
+            KeeperRequest::Claim(_, role) => {
+                Reply::Keeper(KeeperReply::Claim(self.claim(now, role).max(self.best_claim(role))))
+            }
             KeeperRequest::Call(to, bytes) => {
                 self.queues.calls.call(&mut self.cx, id, to, bytes);
                 return Ok(());

@@ -30,6 +30,8 @@ use crate::storage::{Storage, StorageError};
 const WAITING_MAX: usize = RESERVATIONS_MAX / 2;
 /// A write that was overtaken n times pauses for up to n − 1 times this, so that one of two rivals gets through.
 const RIVAL_PAUSE: Duration = Duration::from_millis(20);
+/// The pause of a write whose node lacks the time of its cluster.
+const TIME_PAUSE: Duration = Duration::from_millis(20);
 
 /// The writes that wait, by their keys.
 #[derive(Debug, Default)]
@@ -133,6 +135,11 @@ impl<S: Storage> Node<S> {
             {
                 self.answer_first(key, Reply::Refused(refusal));
                 continue;
+            }
+            if self.lacks_time() {
+                self.sync.reserved_writes.line(key).stage =
+                    WriteStage::Pausing(self.cx.now.mono + TIME_PAUSE);
+                break;
             }
             let peers = self.open_peers();
             let cx = &mut self.cx;

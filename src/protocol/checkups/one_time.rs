@@ -44,6 +44,29 @@ impl Checkups {
         self.moved_at.take_if(|_| is_applied).is_some()
     }
 
+    /// Whether a reading of one of these peers is about to tell an unchecked node its time, or has just moved it for the next turn.
+    pub fn awaits_time<S>(&self, cx: &Context<S>, counts: impl Fn(&NodeId) -> bool) -> bool {
+        let is_awaited = |peer: &Member| {
+            let is_unread = self.peers.get(&peer.id).is_none_or(|it| it.open.is_some());
+            peer.state == MemberState::Alive
+                && is_unread
+                && counts(&peer.id)
+                && self.reads_for_time(cx, &peer.id)
+        };
+        self.time.is_moving
+            || self.keeps_time && !self.time.is_checked && cx.membership.others().any(is_awaited)
+    }
+
+    /// Whether an unchecked node has yet to hear the time from a peer, be that running or not. A dispute is no reason to wait.
+    pub fn lacks_time<S>(&self, cx: &Context<S>) -> bool {
+        let has_source = || {
+            let mut members = cx.membership.others().filter(|peer| peer.state <= MemberState::Down);
+            members.any(|peer| self.reads_for_time(cx, &peer.id))
+        };
+        let is_disputed = || self.vote(cx).is_some_and(|vote| vote.correction().is_none());
+        self.awaits_time(cx, |_| true) || !self.time.is_checked && has_source() && !is_disputed()
+    }
+
     /// A member has become reachable. Either node may have been suspended, or have had another time on its side of a partition.
     pub fn on_met<S>(&mut self, cx: &Context<S>, peer: &NodeId) {
         if self.reads_for_time(cx, peer) {
@@ -95,6 +118,7 @@ impl Checkups {
         if step <= TIME_SLACK_MILLIS {
             return;
         }
+        self.time.is_moving = true;
         self.edition += 1;
         self.peers.values_mut().for_each(|peer| peer.ask_anew(cx.now.mono));
         self.next_look = cx.now.mono;

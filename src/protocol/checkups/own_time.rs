@@ -15,6 +15,8 @@ pub(super) struct OwnTime {
     pub clock: Option<Now>,
     pub is_synchronized: bool,
     pub is_checked: bool,
+    /// Whether the base has moved in this turn, which still has the former time.
+    pub is_moving: bool,
     /// The time of the first step that no peer has judged.
     doubted_since: Option<Instant>,
 }
@@ -23,6 +25,7 @@ impl OwnTime {
     /// Takes the machine's clocks at the start of a turn, and returns the time.
     pub fn read(&mut self, clock: Now, is_synchronized: bool) -> Now {
         (self.clock, self.is_synchronized) = (Some(clock), is_synchronized);
+        self.is_moving = false;
         if self.doubted_since.is_some_and(|since| clock.mono.since(since) >= DOUBT_MAX) {
             self.uncheck();
         }
