@@ -87,16 +87,7 @@ pub(super) fn trouble_text(
             "rows are missing from the disk of {who}, and no peer has replaced them yet; start the members that are down, \
              or restore a backup, and check its disk"
         ),
-        TroubleKind::WrongClock(lead) => {
-            let effect = match lead > 0 {
-                true => "its writes beat later ones, and values expire early there",
-                false => "the values that it writes expire early, and its writes can lose to earlier ones",
-            };
-            format!(
-                "the clock of {who} is {} the others': {effect}; correct it, as with NTP",
-                lead_text(lead)
-            )
-        }
+        TroubleKind::WrongClock(lead) => wrong_clock_text(&who, lead),
         TroubleKind::CorrectedClock(lead) => format!(
             "the clock of {who} is {} the time of the cluster, so the node uses the cluster's time; correct the clock, as with NTP, \
              because the node would follow it after a start without its peers",
@@ -153,6 +144,14 @@ pub(super) fn trouble_text(
             format!("{what} of {who} expired {} ago, so new connections fail; {remedy}", from_now(end))
         }
     }
+}
+
+fn wrong_clock_text(who: &str, lead: i64) -> String {
+    let effect = match lead > 0 {
+        true => "its writes beat later ones, and values expire early there",
+        false => "the values that it writes expire early, and its writes can lose to earlier ones",
+    };
+    format!("the clock of {who} is {} the others': {effect}; correct it, as with NTP", lead_text(lead))
 }
 
 fn records_text(count: u32, state: &str) -> String {
