@@ -39,6 +39,7 @@ pub fn obstacles(scenario: &Scenario) -> Vec<String> {
             "the program takes a second at least",
         ),
         (drifts, "`drift`", "timers run on the clock of the machine"),
+        (!clocks.are_compared, "`compared: false`", "the program always compares its clock"),
         (
             !sites.private.is_empty() || scenario.sets("advertise_address"),
             "`private` and `advertise_address`",
@@ -106,6 +107,7 @@ pub fn without_obstacles(mut plan: Scenario) -> Scenario {
         .into_iter()
         .chain(clocks.nodes.iter_mut().map(|(_, model)| model))
         .for_each(|it| it.drift_ppm = 0);
+    clocks.are_compared = true;
     config.forget_after = config.forget_after.map(|it| it.max(FORGET_AFTER_MIN));
     config.tombstone_grace = config.tombstone_grace.map(|it| it.max(GRACE_MIN));
     sites.private.clear();
