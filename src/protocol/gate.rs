@@ -19,7 +19,7 @@ pub(crate) const LAG_WAIT_MAX: Duration = Duration::from_secs(2);
 pub(crate) enum Doubt {
     Corrupt,
     NotCopied,
-    /// The key has no value here, and the replica is catching up with a near peer. This doubt never causes a refusal.
+    /// The key has no value here, and the replica is catching up with a near peer. It causes a refusal only if that peer has a collection there.
     Behind,
 }
 

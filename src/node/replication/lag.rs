@@ -1,6 +1,6 @@
 //! A replica is *behind* while it catches up with a near peer after its start or a network partition.
 //!
-//! It is complete, so it never refuses a request for that. But before it calls a key absent, the [gate](crate::node::sync) asks the
+//! It is complete, so it serves its clients. But before it calls a key absent, the [gate](crate::node::sync) asks the
 //! peers that have what it lacks, for a short time. Any other peer may be just as stale. Peers behind slow links do not count, because a
 //! site must answer at once.
 

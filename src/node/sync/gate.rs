@@ -9,6 +9,7 @@ use std::time::Duration;
 use crate::model::steps::AtomicStep;
 use crate::model::{Ack, Instant, Key, Mode, NodeId, Refusal, Reply, Request, RequestId, Version};
 use crate::node::Node;
+use crate::node::collections::CollectionSight;
 use crate::node::steps::StepReplicas;
 use crate::node::timers::NodeTimer;
 use crate::protocol::conflict::view;
@@ -258,6 +259,19 @@ impl<S: Storage> Node<S> {
         })
     }
 
+    /// Whether a key is still absent here, although a peer that is ahead has answered with a collection. Its rows come only with the
+    /// catch-up, and any answer without them would be wrong.
+    fn lacks_collection(&mut self, key: &Key, usage: RowUse, poll: u64) -> Result<bool, StorageError> {
+        let Some(fetch) = self.sync.reads.get(poll) else { return Ok(false) };
+        let has_more = |peer: &NodeId| fetch.peers.answers.contains_key(peer) && !fetch.has_copy_of(peer);
+        if !self.unheard_sources(|_| false).iter().any(has_more) {
+            return Ok(false);
+        }
+        let record = self.salvaged_recent(key)?;
+        Ok(self.doubt(key, usage, &record)? == Some(Doubt::Behind)
+            && self.collection_sight(key, &record)? == CollectionSight::Absent)
+    }
+
     /// Asks the peers that are ahead, and returns whether a fetch has to wait for one.
     fn awaits_sources(&mut self, poll: u64, only_lags: bool) -> bool {
         let Some(fetch) = self.sync.reads.get(poll).filter(|_| self.replication.is_behind()) else {
@@ -310,6 +324,9 @@ impl<S: Storage> Node<S> {
             for (key, usage, poll) in &waiting.rows {
                 let is_vouched = poll.is_some_and(|poll| self.confirms_absence(poll));
                 if let Some(poll) = poll {
+                    if self.lacks_collection(key, *usage, *poll)? {
+                        refusal = refusal.or(Some(Refusal::Mode(Mode::Syncing)));
+                    }
                     self.sync.reads.close(*poll);
                 }
                 refusal = refusal.or(self.refusal(key, *usage, is_vouched)?);
