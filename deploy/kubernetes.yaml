@@ -8,6 +8,14 @@
 #   done
 #   reknit token operator --scopes admin >>tokens 2>operator.token
 #   kubectl create secret generic reknit-tls --from-file=tokens --from-file=certs/ca.pem $(printf -- '--from-file=%s ' certs/reknit-*)
+#
+# To shrink, let the node with the highest number leave, and only then remove its pod. Its container fails to start in between.
+# A pod that gets that disk later would fail, too, so delete the claim.
+#
+#   kubectl port-forward pod/reknit-3 8080 &
+#   REKNIT_TOKEN=$(cat operator.token) reknit --node https://localhost:8080 --ca certs/ca.pem members leave
+#   kubectl scale statefulset reknit --replicas=3    # once `reknit members` at another node shows it as `left`
+#   kubectl delete pvc data-reknit-3
 ---
 # The address of each node for the others: reknit-0.reknit-nodes, and so on.
 apiVersion: v1

@@ -66,9 +66,9 @@ pub mod model {
         Ack, Address, Bounds, Candidate, Causality, Cell, ClusterLevel, ClusterRules, Condition, Decision,
         Dot, DotSet, Edit, EditKind, Entry, Instant, Key, KeyError, Labels, Lifetime, Member, MemberState,
         MemberView, Mode, NodeId, Now, Origin, Parent, PartitionId, Placement, PlacementRule, Policies,
-        Policy, ProtocolRange, QuorumState, Refusal, Reply, Request, RequestId, Retired, Row, SideNote,
-        Stamp, Status, Strategy, TimeBase, Token, Trouble, TroubleKind, Version, VersionId, VersionVector,
-        WallTime,
+        Policy, ProtocolRange, QuorumState, Refusal, Reply, Request, RequestId, Retired, Revocations, Row,
+        SideNote, Stamp, Status, Strategy, TimeBase, Token, Trouble, TroubleKind, Version, VersionId,
+        VersionVector, WallTime,
     };
     pub mod collection {
         pub use crate::model::collection::CollectionKind;
@@ -211,7 +211,7 @@ pub mod redis {
 }
 
 pub mod storage {
-    pub use crate::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
+    pub use crate::storage::{Batch, DiskFill, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
     pub mod backup {
         pub use crate::storage::backup::{check, restore, write};
     }

@@ -43,6 +43,8 @@ const PATHS: [&str; 24] = [
     "/members/",
     "/members/join",
     "/members/leave",
+    "/members/stay",
+    "/members/revoke",
     "/members/remove",
     "/health",
     "/readyz",

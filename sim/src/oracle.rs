@@ -245,6 +245,9 @@ impl Oracle {
             | Message::SharedDigest(_)
             | Message::PartitionDigests(_)
             | Message::PartitionChanged
+            | Message::Revocations(_)
+            | Message::RoomRequest
+            | Message::RoomReply(_)
             | Message::RetiredRanges(_)
             | Message::VoteCount(_)
             | Message::Renewal(_)
@@ -457,6 +460,8 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::Join { .. }
         | Request::SeedFound { .. }
         | Request::Leave { .. }
+        | Request::Stay
+        | Request::Revoke { .. }
         | Request::Remove { .. }
         | Request::Sync { .. }
         | Request::Drain

@@ -21,7 +21,10 @@ use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::driver::tokio_world::Peers;
 use crate::model::release::Release;
-use crate::model::{Address, MemberState, MemberView, Mode, NodeId, ProtocolRange, Request};
+use crate::model::{
+    Address, MemberPlacement, MemberState, MemberView, Mode, NodeId, ProtocolRange, Refusal, Request,
+};
+use crate::store::StoreError;
 
 /// Largest body of an operator's request, in bytes.
 pub const BODY_BYTES_MAX: usize = 4096;
@@ -48,6 +51,9 @@ pub struct MemberDocument {
     state: MemberState,
     #[schemars(with = "String")]
     mode: Mode,
+    /// While it leaves the cluster: the number of partitions that it has yet to hand off.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    partitions_to_hand_off: Option<usize>,
     /// `counted` if its copies count for majorities, otherwise `joining` or `outside`.
     quorum: String,
     boot_count: u64,
@@ -88,7 +94,9 @@ impl MemberDocument {
         let own = (member.id == state.app.info.id).then(Release::own);
         let release = own.or_else(|| state.peers.as_ref()?.release(&member.id));
         let (version, commit) = release.map(|release| (release.version, release.commit)).unzip();
+        let placement = member.partitions().filter(|_| member.state <= MemberState::Down);
         MemberDocument {
+            partitions_to_hand_off: placement.and_then(MemberPlacement::left_to_hand_off),
             id: member.id,
             address: member.address,
             last_seen: last_seen.0,
@@ -124,6 +132,20 @@ pub struct RemoveRequest {
     #[serde(default)]
     force: bool,
 }
+
+#[derive(JsonSchema, Deserialize)]
+#[serde(deny_unknown_fields)]
+pub struct RevokeRequest {
+    #[schemars(with = "String")]
+    id: NodeId,
+    /// Revoke the certificates even if no member with this name is known.
+    #[serde(default)]
+    force: bool,
+}
+
+#[derive(Deserialize)]
+#[serde(deny_unknown_fields)]
+struct StayRequest {}
 
 #[derive(JsonSchema, Deserialize)]
 #[serde(deny_unknown_fields)]
@@ -195,6 +217,33 @@ pub async fn leave(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
     let LeaveRequest { force } = operator_request(&state, request, &[]).await?;
     state.ask(Request::Leave { force }, LEAVE_TIMEOUT).await?;
     Ok(json(&OperatorDone { status: "left" }))
+}
+
+/// `POST /members/stay`: cancels the departure of this node.
+pub async fn stay(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    let StayRequest {} = operator_request(&state, request, &[]).await?;
+    state.ask(Request::Stay, Duration::ZERO).await?;
+    Ok(json(&OperatorDone { status: "staying" }))
+}
+
+/// `POST /members/revoke`: locks out all certificates that a node has had so far.
+pub async fn revoke(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
+    let RevokeRequest { id, force } = operator_request(&state, request, &[]).await?;
+    let Some(peers) = state.peers.as_ref().filter(|peers| peers.have_certificates()) else {
+        let text = format!(
+            "the nodes have no certificates, so {id} cannot be locked out alone; if they share a secret, replace it: add a new one \
+             from `reknit secret` as the second line of `cluster_secret_file` at all other nodes, then make it the first line, \
+             then remove the old one, with a reload of all nodes after each step; then run `reknit members remove {id} --force`"
+        );
+        return Err(StoreError::from(Refusal::Member(text)).into());
+    };
+    let now = state.store.now();
+    // The clock of the machine that has issued the certificate may have been ahead.
+    let until = peers.certificate_issued(&id).map_or(now, |issued| issued.max(now));
+    state.ask(Request::Revoke { id, until, force }, Duration::ZERO).await?;
+    // The times of a certificate are whole seconds. One that is issued after the answer must be valid.
+    sleep(Duration::from_millis(1000 - now.0 % 1000)).await;
+    Ok(json(&OperatorDone { status: "revoked" }))
 }
 
 /// `POST /members/remove`: removes a member that is down and will not return.

@@ -44,6 +44,8 @@ pub(super) static ROUTES: &[Route] = &[
     route("/members/", NoKeys, Members, described::MEMBERS, || get(cluster::members)),
     route("/members/join", Admin, Members, described::JOIN, || post(cluster::join)),
     route("/members/leave", Admin, Members, described::LEAVE, || post(cluster::leave)),
+    route("/members/stay", Admin, Members, described::STAY, || post(cluster::stay)),
+    route("/members/revoke", Admin, Members, described::REVOKE, || post(cluster::revoke)),
     route("/members/remove", Admin, Members, described::REMOVE, || post(cluster::remove)),
     route("/members/mode", Admin, Members, described::MODE, || post(cluster::mode)),
     route("/events", AllKeys, Watches, described::EVENTS, || get(events::events)),

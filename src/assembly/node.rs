@@ -116,6 +116,10 @@ impl<S: Storage> StateMachine for AssembledNode<S> {
         either!(self, node => StateMachine::time_base(&**node))
     }
 
+    fn revocations(&self) -> &crate::model::Revocations {
+        either!(self, node => node.revocations())
+    }
+
     fn sync_time(&self) -> std::time::Duration {
         either!(self, node => node.sync_time())
     }

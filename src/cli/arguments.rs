@@ -372,7 +372,18 @@ pub enum MembersCommand {
     },
     /// Make the node leave the cluster and stop, after other members have all its data
     Leave {
-        /// Leave even if data would be lost, or fewer nodes remain than `replicas` asks for
+        /// Leave even if data would be lost, the others lack room, or fewer nodes remain than `replicas` asks for
+        #[arg(long)]
+        force: bool,
+        /// Cancel the departure that the node has begun
+        #[arg(long, conflicts_with = "force")]
+        cancel: bool,
+    },
+    /// Lock a lost or stolen node out: all members refuse the certificates that it has had so far
+    Revoke {
+        /// Name of the node
+        id: String,
+        /// Revoke them even if no member with this name is known
         #[arg(long)]
         force: bool,
     },

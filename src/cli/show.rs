@@ -37,6 +37,9 @@ pub fn members_table(members: &Json) -> Result<(), CliFailure> {
         |row| {
             let time = |name| time_text(row.get(name).and_then(Json::as_u64));
             let mut cells = ["id", "address", "state", "mode"].map(|name| text(row, name)).to_vec();
+            if let Some(count) = row["partitions_to_hand_off"].as_u64() {
+                cells[3] = format!("leaving, {count} partitions left");
+            }
             cells.extend([time("joined_timestamp"), time("last_seen")]);
             cells.extend(["version", "commit"].map(|name| row[name].as_str().unwrap_or("-").to_owned()));
             cells.push(row.get("link").map_or_else(|| "-".to_owned(), link_text));

@@ -152,7 +152,11 @@ impl MembersCommand {
         let wait = ("wait", format!("{}ms", wait.as_millis()).into_bytes());
         let (path, parameters, body) = match self {
             MembersCommand::Join { address } => ("/members/join", vec![wait], json!({ "address": address })),
-            MembersCommand::Leave { force } => ("/members/leave", Vec::new(), json!({ "force": force })),
+            MembersCommand::Leave { cancel: true, .. } => ("/members/stay", Vec::new(), json!({})),
+            MembersCommand::Revoke { id, force } => {
+                ("/members/revoke", Vec::new(), json!({ "id": id, "force": force }))
+            }
+            MembersCommand::Leave { force, .. } => ("/members/leave", Vec::new(), json!({ "force": force })),
             MembersCommand::Remove { id, force } => {
                 ("/members/remove", Vec::new(), json!({ "id": id, "force": force }))
             }
@@ -165,7 +169,9 @@ impl MembersCommand {
         print(format!("{}\n", show::text(&answer, "status")).as_bytes())?;
         match self {
             MembersCommand::Join { .. } => show(output, &client.read("/members/", &[])?, members_table),
-            MembersCommand::Leave { .. } | MembersCommand::Remove { .. } => Ok(()),
+            MembersCommand::Leave { .. } | MembersCommand::Revoke { .. } | MembersCommand::Remove { .. } => {
+                Ok(())
+            }
         }
     }
 }

@@ -70,6 +70,7 @@ pub struct Config {
     pub policies: Policies,
     pub placement: Placement,
     pub rules_wait: bool,
+    pub(crate) rejoin: bool,
     /// The rules of the file, while `policies` and `placement` are those that the cluster still has.
     pub(super) next_rules: Option<NextRules>,
     pub labels: Labels,
@@ -159,6 +160,11 @@ impl Config {
             next_rules: next,
             ..self.clone()
         })
+    }
+
+    /// Refuses a `store` whose node has left its cluster, unless it is to join again.
+    pub(crate) fn check_may_start_on(&self, store: &impl Read) -> Result<(), StorageError> {
+        if self.rejoin { Ok(()) } else { crate::node::check_has_not_left(store) }
     }
 
     /// Whether the node runs with other rules than those of its file.
@@ -309,6 +315,7 @@ impl ConfigDraft {
             policies: Policies::default(),
             placement: Placement::default(),
             rules_wait: true,
+            rejoin: false,
             next_rules: None,
             labels: Labels::new(),
             capacity: 1,

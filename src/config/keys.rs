@@ -484,6 +484,14 @@ pub const KEYS: &[ConfigKey] = &[
         },
     },
     ConfigKey {
+        name: "rejoin",
+        about: "Start although this node has left its cluster, and join it again. Set it for one start only [default: false]",
+        list: false,
+        sets: &[],
+        set: |draft, given| given.one(values::boolean).map(|yes| draft.config.rejoin = yes),
+        show: |config| Some(config.rejoin.to_string()),
+    },
+    ConfigKey {
         name: "rules_wait",
         about: "Keep the former `policies` and `placement` until all members have the new ones in their settings [default: true]",
         list: false,

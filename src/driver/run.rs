@@ -13,7 +13,7 @@ use reknit_actor::parts::{self, Emitted, ReplyBatch, Turns};
 use tokio::sync::mpsc;
 
 use super::{Clock, LoopEnd, Network, RequestEnvelope};
-use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, TimeBase};
+use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, Revocations, TimeBase};
 use crate::node::{Event, Input, Level, Output, Pulse, RequestQueue, StateMachine};
 use crate::protocol::link::{LinkFrame, Notary, Switch};
 use crate::protocol::wire::codec::{self, Assembler, WireError};
@@ -39,6 +39,9 @@ pub trait TurnObserver: Send {
 
     /// The node's time has this base from now on.
     fn set_time_base(&mut self, _base: TimeBase) {}
+
+    /// The connections must refuse these certificates from now on.
+    fn set_revocations(&mut self, _revocations: &Revocations) {}
 
     /// The turn is durable, and its outputs come next. `Some(n)` simulates a power failure after `n` outputs.
     fn before_outputs(&mut self, _now: Now, _outputs: &[Output]) -> Option<usize> {
@@ -104,6 +107,8 @@ struct DrivenNode<'a, N> {
     last_pulse: (Instant, Duration),
     /// The base that the observer has.
     time_base: Option<TimeBase>,
+    /// The revocations that the observer has.
+    revocations: Revocations,
 }
 
 #[derive(Default)]
@@ -117,7 +122,10 @@ impl<'a, N: StateMachine> DrivenNode<'a, N> {
     fn new(node: &'a mut N, observer: &'a mut dyn TurnObserver) -> Self {
         let (message_number, switch) =
             (node.draw(), node.switch().map(|it| it.with_notary(observer.notary())));
+        let revocations = node.revocations().clone();
+        observer.set_revocations(&revocations);
         DrivenNode {
+            revocations,
             message_number,
             node,
             observer,
@@ -135,6 +143,14 @@ impl<'a, N: StateMachine> DrivenNode<'a, N> {
         let base = self.node.time_base();
         if self.time_base.replace(base) != Some(base) {
             self.observer.set_time_base(base);
+        }
+    }
+
+    /// A revoked node must get no output of the turn that has revoked it. It would refute its removal.
+    fn share_revocations(&mut self) {
+        if self.revocations != *self.node.revocations() {
+            self.revocations = self.node.revocations().clone();
+            self.observer.set_revocations(&self.revocations);
         }
     }
 
@@ -246,6 +262,7 @@ impl<N: StateMachine> Turns for DrivenNode<'_, N> {
         self.observer.turn(now, &inputs);
         self.requests.run_turn(self.node, now, inputs)?;
         let flushed = self.node.flush(now)?;
+        self.share_revocations();
         self.share_time_base();
         debug_assert!(
             flushed.outputs.contains(&Output::Stop) || self.node.next_wakeup().is_none_or(|at| at > now.mono),

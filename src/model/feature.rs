@@ -19,6 +19,12 @@ pub(crate) enum Feature {
     Reservations,
     /// Checkups carry what nodes need to agree on the time.
     OneTime,
+    /// Members share the certificates that an operator has revoked.
+    Revocations,
+    /// A departure asks for the room of the other members, and survives a restart.
+    StoredDepartures,
+    /// A renamed node keeps its partitions.
+    KeptPlaces,
 }
 
 impl Feature {
@@ -31,7 +37,10 @@ impl Feature {
             | Feature::MessageFields
             | Feature::KeptConditions
             | Feature::Reservations
-            | Feature::OneTime => ClusterLevel::ELEVENTH,
+            | Feature::OneTime
+            | Feature::Revocations
+            | Feature::StoredDepartures
+            | Feature::KeptPlaces => ClusterLevel::ELEVENTH,
         }
     }
 }

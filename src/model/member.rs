@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::dot::Origin;
-use super::member_placement::{MemberPlacement, NEXT_RULES};
+use super::member_placement::{MemberPlacement, NEXT_RULES, PLACED_AS};
 use super::time::WallTime;
 
 pub use reknit_actor::{Address, NodeId};
@@ -148,6 +148,11 @@ impl Member {
 
     pub(crate) fn label(&self, name: &str) -> Option<&str> {
         Some(self.placement.as_ref()?.labels.get(name)?)
+    }
+
+    /// The former name from which its partitions follow, if it was renamed.
+    pub(crate) fn placed_as(&self) -> Option<&str> {
+        self.label(PLACED_AS)
     }
 
     /// The digest of the rules in its configuration, while it runs with others.

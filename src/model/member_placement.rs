@@ -10,6 +10,8 @@ pub type Labels = BTreeMap<String, String>;
 /// The label with the digest of the rules for which a member waits. A field would need a cluster level, but earlier releases store
 /// and pass on any label. No configuration can have this name.
 pub(super) const NEXT_RULES: &str = "reknit:next-rules";
+/// The label with the former name of a renamed member, from which its partitions still follow.
+pub(super) const PLACED_AS: &str = "reknit:placed-as";
 
 /// The part of a member record that concerns placement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -52,6 +54,20 @@ impl MemberPlacement {
     /// Names the rules for which the member waits.
     pub(crate) fn set_next_rules(&mut self, digest: Option<u64>) {
         self.labels.extend(digest.map(|digest| (NEXT_RULES.to_owned(), format!("{digest:016x}"))));
+    }
+
+    pub(crate) fn set_placed_as(&mut self, name: Option<&str>) {
+        self.labels.extend(name.map(|name| (PLACED_AS.to_owned(), name.to_owned())));
+    }
+
+    /// The number of partitions of which the member has data.
+    fn replica_count(&self) -> usize {
+        (0..self.replicas.len() * 4).filter(|number| self.replica(*number) != ReplicaState::Absent).count()
+    }
+
+    /// The number of partitions that the member has yet to hand off, if it is leaving.
+    pub(crate) fn left_to_hand_off(&self) -> Option<usize> {
+        (self.partitions != 0 && self.capacity == 0).then(|| self.replica_count())
     }
 
     /// The state of the replica with this number.

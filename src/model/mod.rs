@@ -37,6 +37,7 @@ pub(crate) mod ranking;
 pub(crate) mod release;
 pub mod request;
 mod request_form;
+mod revocations;
 pub mod row;
 pub(crate) mod sent_duration;
 mod status;
@@ -76,6 +77,7 @@ pub use request::{
     RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,
 };
 pub(crate) use request_form::{KeyAccess, RequestTarget};
+pub use revocations::Revocations;
 pub use row::Row;
 pub(crate) use status::PeerDistance;
 pub use status::{KeeperStatus, LimitUse, LinkStatus, MemberView, PeerStatus, Status, SyncReport};

@@ -24,7 +24,7 @@ use xxhash_rust::xxh3::{Xxh3Default, xxh3_64};
 
 use super::key::{self, Key};
 use super::member::NodeId;
-use super::member_placement::Labels;
+use super::member_placement::{Labels, PLACED_AS};
 
 /// Maximum number of partitions in all rules together. The state of each of them is part of the member records.
 pub const PARTITIONS_MAX: usize = 1024;
@@ -376,9 +376,8 @@ impl Placement {
         let rule = self.rule_of(number);
         let qualifies = |candidate: &&Candidate| candidate.capacity > 0 && rule.admits(&candidate.labels);
         let score = |candidate: &Candidate| {
-            let hash = |part| {
-                hash_of(&[candidate.id.as_str().as_bytes(), &self.ids[number].0.to_be_bytes(), &[part]])
-            };
+            let name = candidate.labels.get(PLACED_AS).map_or(candidate.id.as_str(), String::as_str);
+            let hash = |part| hash_of(&[name.as_bytes(), &self.ids[number].0.to_be_bytes(), &[part]]);
             (0..candidate.capacity).map(hash).max()
         };
         let mut left: Vec<_> =

@@ -301,6 +301,19 @@ pub enum Request {
         /// Leave even if no other member is known to have the data.
         force: bool,
     },
+    /// Cancels the departure of this node.
+    #[serde(skip)]
+    Stay,
+    /// Revokes the certificates of a node, and forgets it unless it has the last copy of some keys.
+    #[serde(skip)]
+    Revoke {
+        /// The node.
+        id: NodeId,
+        /// Certificates that were issued later stay valid.
+        until: super::time::WallTime,
+        /// Revoke them even if no such member is known.
+        force: bool,
+    },
     /// Forgets a member that will not return.
     #[serde(skip)]
     Remove {

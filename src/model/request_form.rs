@@ -91,6 +91,8 @@ impl Request {
             | Request::Join { .. }
             | Request::SeedFound { .. }
             | Request::Leave { .. }
+            | Request::Stay
+            | Request::Revoke { .. }
             | Request::Remove { .. }
             | Request::Drain
             | Request::SetMode { .. }

@@ -5,12 +5,11 @@ use std::time::Duration;
 use bytes::Bytes;
 
 use crate::model::{
-    Ack, Condition, DotSet, Entry, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, NodeId, Now,
-    PartitionId, PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
+    Ack, Condition, DotSet, Entry, Intake, Key, LimitUse, MemberState, Mode, NamedRefusal, Now, PartitionId,
+    PeerStatus, RecordQuery, Refusal, Reply, Request, RequestId, Status, Timing, Version,
 };
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::changes::StepBounds;
-use crate::protocol::completeness::Completeness;
 use crate::protocol::conflict::siblings::Saw;
 use crate::protocol::conflict::{admission, history, view};
 use crate::protocol::membership::Copies;
@@ -79,20 +78,20 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, Reply::Done);
             }
             Request::Leave { force } => self.begin_leaving(id, force),
+            Request::Stay => self.stay(id),
             Request::Remove { id: member, force } => self.on_remove(id, &member, force),
+            Request::Revoke { id: member, until, force } => self.on_revoke(id, &member, until, force),
             Request::Drain => self.drain(id),
             Request::Explain { key } => {
-                let decisions = self.cx.replica.decisions(&key);
-                self.cx.out.reply(id, Reply::Explained(decisions));
+                self.cx.out.reply(id, Reply::Explained(self.cx.replica.decisions(&key)))
             }
             Request::SetMode { mode } => {
                 let reply = self.set_mode(mode);
                 self.cx.out.reply(id, reply);
             }
             Request::Rekey { secret } => {
-                self.cx
-                    .replica
-                    .rekey(&self.cx.store, FingerprintKey::new(&secret).under(&self.settings.policies))?;
+                let key = FingerprintKey::new(&secret).under(&self.settings.policies);
+                self.cx.replica.rekey(&self.cx.store, key)?;
                 self.cx.out.reply(id, Reply::Done);
             }
             Request::Retime { timing } => {
@@ -215,29 +214,6 @@ impl<S: Storage> Node<S> {
         let changes = changes.collect::<Result<_, _>>()?;
         self.cx.out.reply(id, Reply::Changes(changes));
         Ok(())
-    }
-
-    fn on_remove(&mut self, id: RequestId, member: &NodeId, force: bool) {
-        if !force
-            && self.cx.replica.state() == Completeness::Copying
-            && self.counted_peers() == std::slice::from_ref(member)
-        {
-            let text = format!(
-                "{member} has the last complete copy, because this node is still copying the data; the rest would be lost. \
-                 Let this node finish, or use force"
-            );
-            return self.cx.out.reply(id, Reply::Refused(Refusal::Member(text)));
-        }
-        let reply = match self.cx.membership.remove(self.cx.now, member, force, &mut self.cx.out) {
-            Ok(()) => {
-                self.replication.on_gone(member);
-                self.handshakes.on_gone(member, &mut self.cx.out);
-                self.sync.on_gone(&mut self.cx, member);
-                Reply::Done
-            }
-            Err(reason) => Reply::Refused(Refusal::Member(reason)),
-        };
-        self.cx.out.reply(id, reply);
     }
 
     /// Changes the mode on an operator's request. A draining node stays in that mode. A node that refuses writes

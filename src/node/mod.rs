@@ -59,6 +59,7 @@ use crate::storage::rows::{self};
 use crate::storage::{Batch, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use gossip::LEAVE_PATIENCE;
+pub(crate) use gossip::{CANCELLED, NOT_LEAVING, check_has_not_left};
 pub(crate) use partition::HostState;
 #[doc(hidden)]
 pub use pulse::Pulse;
@@ -130,6 +131,10 @@ impl<S: Storage> StateMachine for Node<S> {
         Node::time_base(self)
     }
 
+    fn revocations(&self) -> &crate::model::Revocations {
+        self.cx.membership.revocations()
+    }
+
     fn sync_time(&self) -> Duration {
         self.queues.last_sync()
     }
@@ -193,7 +198,8 @@ impl<S: Storage> Node<S> {
         let membership = Membership::load(me, known, settings.seeds.clone(), timing.clone(), now, &mut rng)
             .with_members_max(settings.bounds.members)
             .with_old_names(rows::old_names(&store)?)
-            .with_former_members(rows::former_members::load(&store)?);
+            .with_former_members(rows::former_members::load(&store)?)
+            .with_revocations(rows::revocations::load(&store)?);
         let mut handshakes = Handshakes::new(timing.clone(), settings.data_digest(), &mut rng);
         out.level = format.level();
         handshakes.load_progress(&store)?;

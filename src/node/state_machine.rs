@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use super::pulse::Pulse;
 use crate::model::turn_budget::TurnBudget;
-use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, TimeBase};
+use crate::model::{Address, Instant, NodeId, Now, Reply, Request, RequestId, Revocations, TimeBase};
 use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::outbox::Event;
@@ -56,6 +56,9 @@ pub trait StateMachine {
 
     /// The base of that time, for those who need it between two turns.
     fn time_base(&self) -> TimeBase;
+
+    /// The certificates that the node's connections must refuse.
+    fn revocations(&self) -> &Revocations;
 
     /// Handles one input.
     ///

@@ -1,21 +1,33 @@
 //! A node hands off all its replicas before it leaves the cluster.
 //!
-//! Without force, it stays if too few nodes would remain for a rule. With force, it still hands off what it can.
+//! Without force, it stays if too few nodes would remain for a rule, or if these [lack room](super::departure_room). With force, it still
+//! hands off what it can.
+//!
+//! The departure is stored, so it goes on after a restart. Its force is not: a node that starts while its peers are away would give up
+//! all replicas.
 
 use std::time::Duration;
 
 use super::PartitionedNode;
+use super::departure_room::{RoomNeeds, RoomVerdict, judge_room};
 use super::reasons::keys_of;
 use super::spreading::Recipient;
+use crate::collections::stored_count;
 use crate::model::{
-    Instant, Labels, Member, MemberPlacement, MemberState, Mode, Now, PartitionId, PlacementRule, Refusal,
-    ReplicaState, Reply, Request,
+    Feature, Instant, Labels, Member, MemberPlacement, MemberState, Mode, NodeId, Now, PartitionId,
+    PlacementRule, Refusal, ReplicaState, Reply, Request,
 };
-use crate::node::{LEAVE_PATIENCE, Level};
-use crate::storage::{Storage, StorageError};
+use crate::node::{CANCELLED, LEAVE_PATIENCE, Level, NOT_LEAVING};
+use crate::protocol::Message;
+use crate::protocol::questions::OpenQuestion;
+use crate::storage::partition::PartitionReader;
+use crate::storage::rows::own_place::PlaceRow;
+use crate::storage::{Batch, Storage, StorageError};
 
 /// Maximum time for which a request to leave waits until all replicas are dropped. Clients wait for 30 s by default.
 const ANSWER_PATIENCE: Duration = Duration::from_secs(25);
+/// Pause between two questions for the room of the members that receive the partitions.
+const ROOM_PAUSE: Duration = Duration::from_secs(1);
 
 /// A node that hands off all its replicas before it leaves the cluster.
 #[derive(Debug)]
@@ -24,11 +36,16 @@ pub(super) struct LeavingCluster {
     answer_at: Instant,
     /// With force: the time at which the node gives up its remaining replicas, unless it drops one before.
     gives_up_at: Option<Instant>,
+    /// Whether the node has told the members. Before that, it waits for their room.
+    pub(super) has_begun: bool,
+    /// `None` if the room is not checked.
+    room: Option<OpenQuestion<Option<u64>>>,
 }
 
 impl LeavingCluster {
     pub(super) fn next_wakeup(&self) -> Instant {
-        self.gives_up_at.map_or(self.answer_at, |at| at.min(self.answer_at))
+        let others = self.gives_up_at.into_iter().chain(self.room.as_ref().map(|room| room.next_round));
+        others.fold(self.answer_at, Instant::min)
     }
 
     /// Gives a forced departure more time.
@@ -51,16 +68,145 @@ impl<S: Storage> PartitionedNode<S> {
         {
             return self.answer(now, recipient, Reply::Refused(Refusal::Member(text)));
         }
-        let answer_at = now.mono + ANSWER_PATIENCE;
         let patience = if self.alike().count() == 1 { Duration::ZERO } else { LEAVE_PATIENCE };
-        let new = LeavingCluster { asked_by: Vec::new(), answer_at, gives_up_at: None };
+        let new = self.new_departure(now);
         let leaving = self.leaving.get_or_insert(new);
         leaving.asked_by.push(recipient);
-        leaving.answer_at = answer_at;
+        leaving.answer_at = now.mono + ANSWER_PATIENCE;
         if force {
             leaving.gives_up_at.get_or_insert(now.mono + patience);
+            leaving.room = None;
+        }
+        if leaving.room.is_none() {
+            self.begin_handoffs()?;
         }
         if force && self.main.is_leaving() { self.leave_cluster(now, true) } else { Ok(()) }
+    }
+
+    /// Continues the departure that the last process has begun.
+    pub(super) fn resume_leaving(&mut self, now: Now) -> Result<(), StorageError> {
+        if PlaceRow::Leaving.load(self.main.store())?.as_ref() == Some(&self.settings.id) {
+            self.leaving = Some(LeavingCluster { has_begun: true, ..self.new_departure(now) });
+            let text = "this node goes on leaving its cluster; `reknit members leave --cancel` keeps it";
+            self.report(Level::Warn, "leave-resumed", text.into());
+        }
+        Ok(())
+    }
+
+    /// Cancels the departure for an operator.
+    pub(super) fn stay(&mut self, now: Now, recipient: Recipient) -> Result<(), StorageError> {
+        let refusal = |text: &str| Reply::Refused(Refusal::Member(text.into()));
+        if self.leaving.is_none() {
+            return self.answer(now, recipient, refusal(NOT_LEAVING));
+        }
+        if self.main.is_leaving() {
+            let has_left = self.main.membership().me().state == MemberState::Left;
+            if has_left || !self.held.is_empty() {
+                return self.answer(now, recipient, refusal("this node has given up its partitions already"));
+            }
+            self.deliver_here(now, PartitionId::UNPLACED, Request::Stay, Recipient::Nobody)?;
+        }
+        self.cancel_leaving(now, CANCELLED.into())?;
+        self.answer(now, recipient, Reply::Done)
+    }
+
+    fn new_departure(&self, now: Now) -> LeavingCluster {
+        let checks_room = self.keeps_departures() && self.store().fill().is_some();
+        LeavingCluster {
+            asked_by: Vec::new(),
+            answer_at: now.mono + ANSWER_PATIENCE,
+            gives_up_at: None,
+            has_begun: false,
+            room: checks_room.then(|| OpenQuestion::new(now.mono)),
+        }
+    }
+
+    /// The last release knows no question for room, and would leave the row behind after a rollback.
+    fn keeps_departures(&self) -> bool {
+        self.cluster_level().has(Feature::StoredDepartures)
+    }
+
+    fn begin_handoffs(&mut self) -> Result<(), StorageError> {
+        let Some(leaving) = self.leaving.as_mut().filter(|leaving| !leaving.has_begun) else { return Ok(()) };
+        leaving.has_begun = true;
+        self.store_departure()
+    }
+
+    fn cancel_leaving(&mut self, now: Now, text: String) -> Result<(), StorageError> {
+        self.report(Level::Warn, "leave-cancelled", text.clone());
+        self.answer_leaving(now, &Reply::Refused(Refusal::Member(text)))?;
+        self.leaving = None;
+        self.store_departure()
+    }
+
+    fn store_departure(&mut self) -> Result<(), StorageError> {
+        let is_kept = self.leaving.is_some() && self.keeps_departures();
+        let mut batch = Batch::default();
+        PlaceRow::Leaving.put(&mut batch, is_kept.then_some(&self.settings.id));
+        self.main.store_mut().apply(batch)
+    }
+
+    /// The bytes that this node can take from one that leaves.
+    pub(super) fn spare_bytes(&self) -> Option<u64> {
+        if self.main.is_disk_full() { Some(0) } else { self.store().fill().map(|fill| fill.spare) }
+    }
+
+    pub(super) fn on_room_reply(
+        &mut self,
+        now: Now,
+        from: &NodeId,
+        spare: Option<u64>,
+    ) -> Result<(), StorageError> {
+        let Some(room) = self.leaving.as_mut().and_then(|leaving| leaving.room.as_mut()) else {
+            return Ok(());
+        };
+        room.on_answer(from, spare);
+        // The next round judges the answers if some are lost.
+        if room.awaits_any() { Ok(()) } else { self.check_room(now) }
+    }
+
+    /// Asks the members that receive partitions if a round is due, and begins or cancels the departure by their answers.
+    fn check_room(&mut self, now: Now) -> Result<(), StorageError> {
+        let needs = self.room_needs()?;
+        let reachable = self.main.membership().reachable();
+        let Some(room) = self.leaving.as_mut().and_then(|leaving| leaving.room.as_mut()) else {
+            return Ok(());
+        };
+        let verdict = judge_room(&needs, &room.answers, |id| reachable.contains(id));
+        if room.is_due(now.mono) {
+            let receivers = needs.into_keys().filter(|id| reachable.contains(id)).collect();
+            for receiver in room.round(now.mono, self.main.links(), receivers, ROOM_PAUSE) {
+                self.send(&receiver, Message::RoomRequest);
+            }
+        }
+        match verdict {
+            RoomVerdict::Enough => self.begin_handoffs(),
+            RoomVerdict::Open => Ok(()),
+            RoomVerdict::Lacking(text) => self.cancel_leaving(now, text),
+        }
+    }
+
+    /// The room of a member already lacks an unknown part of the replicas that it is filling, so these only need some room.
+    fn room_needs(&self) -> Result<RoomNeeds, StorageError> {
+        let keys_of = |id: PartitionId| stored_count(&PartitionReader::new(self.store(), id));
+        let held = self.held.keys().map(|id| Ok((*id, keys_of(*id)?)));
+        let held = held.collect::<Result<Vec<_>, StorageError>>()?;
+        let all_keys = held.iter().map(|(_, keys)| keys).sum::<u64>() + stored_count(self.main.store())?;
+        let bytes_of_key = self.store().fill().map_or(0, |fill| fill.used) / all_keys.max(1);
+        let owners = self.owners_among(&self.candidates_without(Some(&self.settings.id)));
+        let mut needs = RoomNeeds::new();
+        for (partition, keys) in held.into_iter().filter(|(_, keys)| *keys > 0) {
+            let Some(number) = self.own.placement.number(partition) else { continue };
+            for (member, record) in self.alike().filter(|(member, _)| owners[number].contains(&member.id)) {
+                let bytes = match record.replica(number) {
+                    ReplicaState::Absent => keys * bytes_of_key,
+                    ReplicaState::Filling => 1,
+                    ReplicaState::Serving => continue,
+                };
+                *needs.entry(member.id.clone()).or_default() += bytes;
+            }
+        }
+        Ok(needs)
     }
 
     /// Describes the loss from this node's departure, if only the members remain that `stays` selects.
@@ -101,13 +247,14 @@ impl<S: Storage> PartitionedNode<S> {
         let stays =
             |member: &Member, record: &MemberPlacement| record.capacity > 0 || member.id > self.settings.id;
         let Some(text) = self.objection(stays) else { return Ok(()) };
-        self.report(Level::Warn, "leave-cancelled", text.clone());
-        self.answer_leaving(now, &Reply::Refused(Refusal::Member(text)))?;
-        self.leaving = None;
-        Ok(())
+        self.cancel_leaving(now, text)
     }
 
     pub(super) fn leave_if_done(&mut self, now: Now) -> Result<(), StorageError> {
+        let room = self.leaving.as_ref().and_then(|leaving| leaving.room.as_ref());
+        if room.is_some_and(|room| room.is_due(now.mono)) {
+            self.check_room(now)?;
+        }
         if self.held.is_empty() {
             self.stay_if_needed(now)?;
         }
@@ -160,6 +307,10 @@ impl<S: Storage> PartitionedNode<S> {
     }
 
     fn why_not_left(&self) -> String {
+        if self.leaving.as_ref().is_some_and(|leaving| !leaving.has_begun) {
+            return "some members have not told their free space; the node begins to leave once they have"
+                .into();
+        }
         match self.held.len() {
             0 => "no other member has confirmed all of this node's data; the node leaves once one has".into(),
             count => format!(

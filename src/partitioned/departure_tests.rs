@@ -97,6 +97,59 @@ fn a_forced_departure_ends_although_no_owner_answers() {
     assert!(cluster.events.iter().any(|(.., event)| event.name == "partitions-given-up"));
 }
 
+/// Starts a departure of `c` that cannot end, because `b` is down.
+fn stuck_departure() -> (PartitionedCluster, crate::model::RequestId) {
+    let mut cluster = filled("a b c", 8, 2);
+    cluster.crash('b');
+    cluster.run(secs(8));
+    let request = cluster.send('c', LEAVE).unwrap();
+    cluster.run(secs(5));
+    (cluster, request)
+}
+
+fn shows_departure(cluster: &mut PartitionedCluster) -> bool {
+    problems(cluster, 'a').iter().any(|text| text.starts_with("c is leaving, and has "))
+}
+
+#[test]
+fn a_departure_shows_at_other_members_and_survives_a_restart() {
+    let (mut cluster, _) = stuck_departure();
+    assert!(shows_departure(&mut cluster));
+    cluster.crash('c');
+    cluster.start('c');
+    cluster.run(secs(5));
+    assert!(shows_departure(&mut cluster));
+
+    cluster.start('b');
+    cluster.run(secs(30));
+    assert_eq!(cluster.names(), ['a', 'b']);
+    assert_complete(&mut cluster);
+
+    let disk = crate::storage::memory::Memory::new(cluster.backup('c'));
+    assert!(matches!(crate::node::check_has_not_left(&disk), Err(StorageError::Left(_))));
+    cluster.start('c');
+    cluster.run(secs(30));
+    assert_eq!(cluster.names(), ['a', 'b', 'c']);
+    assert_eq!(problems(&mut cluster, 'a'), [""; 0]);
+    crate::node::check_has_not_left(cluster.node('c').store()).unwrap();
+}
+
+#[test]
+fn a_cancelled_departure_gives_the_former_cluster_back() {
+    let (mut cluster, request) = stuck_departure();
+    assert_eq!(refusal(cluster.ask('a', Request::Stay)), NOT_LEAVING);
+    assert_eq!(cluster.ask('c', Request::Stay), Reply::Done);
+    assert_eq!(refusal(cluster.reply(request).unwrap()), CANCELLED);
+
+    cluster.crash('c');
+    cluster.start('c');
+    cluster.start('b');
+    cluster.run(secs(30));
+    assert_eq!(cluster.names(), ['a', 'b', 'c']);
+    assert_eq!(problems(&mut cluster, 'a'), [""; 0]);
+    assert_complete(&mut cluster);
+}
+
 #[test]
 fn the_last_holder_of_a_partition_is_removed_only_with_force() {
     let mut cluster = filled("a b c", 8, 2);

@@ -14,6 +14,7 @@ pub(crate) mod change_filter;
 mod combine;
 mod copies;
 mod departure;
+mod departure_room;
 mod kept_cursors;
 mod links;
 mod moves;
@@ -21,6 +22,7 @@ mod own_writes;
 mod part_reads;
 mod queues;
 mod reasons;
+mod renames;
 mod repeats;
 mod replies;
 mod requests;
@@ -49,6 +51,7 @@ use crate::protocol::Message;
 use crate::protocol::link::{LinkView, Switch};
 use crate::protocol::wire::message::PartitionMessage;
 use crate::storage::partition::{self, PartitionStore};
+use crate::storage::rows::own_place::PlaceRow;
 use crate::storage::split::apply_rules;
 use crate::storage::{Batch, Storage, StorageError};
 use arrivals::MemberArrivals;
@@ -118,6 +121,8 @@ pub struct PartitionedNode<S> {
     /// If this node has met nobody by this time, it serves all partitions alone.
     alone_from: Instant,
     leaving: Option<departure::LeavingCluster>,
+    /// The former name from which this node's partitions follow.
+    placed_as: Option<NodeId>,
     links: Links,
     copies: CopyTurns,
     cursors: KeptCursors,
@@ -179,6 +184,7 @@ impl<S: Storage> PartitionedNode<S> {
         let disk = main.store().whole();
         let (stored, dropped) = (partition::stored_partitions(disk)?, partition::dropped(disk)?);
         let cursors = KeptCursors::load(disk)?;
+        let placed_as = PlaceRow::PlacedAs.load(main.store())?;
         let mut node = PartitionedNode {
             replicas_know: None,
             upkeep: Upkeep::new(&settings.timing, now),
@@ -205,6 +211,7 @@ impl<S: Storage> PartitionedNode<S> {
             moved_at: now.mono,
             alone_from: now.mono + moves::ALONE_AFTER,
             leaving: None,
+            placed_as,
             links: Links::default(),
             copies: CopyTurns::default(),
             cursors,
@@ -226,6 +233,7 @@ impl<S: Storage> PartitionedNode<S> {
             }
         }
         node.spread_level(now)?;
+        node.resume_leaving(now)?;
         // The owners depend on the record of this node, too.
         node.announce(now);
         node.arrivals = MemberArrivals::after(node.candidates_without(None));
@@ -336,7 +344,11 @@ impl<S: Storage> PartitionedNode<S> {
             Message::Bundle(messages) => {
                 messages.into_iter().try_for_each(|message| self.on_message(now, from.clone(), message))
             }
-            Message::SharedDigest(_) | Message::PartitionDigests(_) | Message::PartitionChanged
+            Message::SharedDigest(_)
+            | Message::PartitionDigests(_)
+            | Message::PartitionChanged
+            | Message::RoomRequest
+            | Message::RoomReply(_)
                 if !self.is_member(&from) =>
             {
                 self.main.count("messages_from_strangers");
@@ -348,6 +360,11 @@ impl<S: Storage> PartitionedNode<S> {
                 self.watchers.wake(&self.settings.id);
                 Ok(())
             }
+            Message::RoomRequest => {
+                self.send(&from, Message::RoomReply(self.spare_bytes()));
+                Ok(())
+            }
+            Message::RoomReply(spare) => self.on_room_reply(now, &from, spare),
             Message::ForwardedRequest(forwarded) => self.on_forwarded(now, &from, forwarded),
             Message::ForwardedReply(reply) => {
                 self.on_answer(now, &from)?;
@@ -485,6 +502,10 @@ impl<S: Storage> StateMachine for PartitionedNode<S> {
         self.main.time_base()
     }
 
+    fn revocations(&self) -> &crate::model::Revocations {
+        self.main.revocations()
+    }
+
     fn sync_time(&self) -> std::time::Duration {
         self.main.sync_time()
     }
@@ -591,6 +612,8 @@ fn finish_turn<S: Storage>(node: &mut Node<S>, now: Now) -> Result<Flushed, Stor
 mod collection_tests;
 #[cfg(test)]
 mod moves_tests;
+#[cfg(test)]
+mod revocation_tests;
 #[cfg(test)]
 mod tests;
 #[cfg(test)]

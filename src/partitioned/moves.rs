@@ -11,6 +11,7 @@ use std::time::Duration;
 use itertools::Itertools;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
+use super::renames::one_for_each_place;
 use super::spreading::Recipient;
 use super::{HeldPartition, PartitionedNode, STREAM_CREDIT};
 use crate::model::{
@@ -70,6 +71,7 @@ impl<S: Storage> PartitionedNode<S> {
     /// Takes all steps that are due. Runs after each input.
     pub(super) fn look(&mut self, now: Now) -> Result<(), StorageError> {
         if self.has_new_members(now) {
+            self.yield_place_if_taken()?;
             let candidates = self.candidates_without(None);
             let is_calm = self.arrivals.are_over(now.mono, &candidates, self.settings.timing.probe_interval);
             // Requests need some owners at once.
@@ -170,12 +172,12 @@ impl<S: Storage> PartitionedNode<S> {
             labels: placement.labels.clone(),
             capacity: placement.capacity,
         };
-        let members = self.alike().filter(|(member, _)| Some(&member.id) != without);
-        members.map(candidate).collect()
+        let members = one_for_each_place(self.alike().collect()).into_iter();
+        members.filter(|(member, _)| Some(&member.id) != without).map(candidate).collect()
     }
 
     /// The owners of all partitions.
-    fn owners_among(&self, candidates: &[Candidate]) -> Vec<Vec<NodeId>> {
+    pub(super) fn owners_among(&self, candidates: &[Candidate]) -> Vec<Vec<NodeId>> {
         let numbers = 0..self.own.placement.partitions().len();
         numbers.map(|number| self.own.placement.owners(number, candidates)).collect()
     }
@@ -355,7 +357,7 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// The share of the data that this node asks for.
     pub(super) fn capacity(&self) -> u8 {
-        if self.leaving.is_some() { 0 } else { self.own.capacity }
+        if self.leaving.as_ref().is_some_and(|leaving| leaving.has_begun) { 0 } else { self.own.capacity }
     }
 
     /// Tells the other members which replicas this node has.
@@ -367,6 +369,7 @@ impl<S: Storage> PartitionedNode<S> {
             replicas: Vec::new(),
         };
         record.set_next_rules(self.settings.announced_rules());
+        record.set_placed_as(self.placed_as.as_ref().map(NodeId::as_str));
         let mut gained = Vec::new();
         for (number, partition) in self.own.placement.partitions().iter().enumerate() {
             if let Some(held) = self.held.get_mut(partition) {

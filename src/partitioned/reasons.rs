@@ -35,6 +35,13 @@ impl<S: Storage> PartitionedNode<S> {
                 lacking.count()
             ));
         }
+        problems.extend(self.alike().filter_map(|(member, record)| {
+            let count = record.left_to_hand_off()?;
+            let id = &member.id;
+            Some(format!(
+                "{id} is leaving, and has {count} partitions left to hand off; `reknit members leave --cancel` at {id} keeps it"
+            ))
+        }));
         problems.extend(self.stuck_moves(now, served.iter().map(|(number, _)| *number)));
         problems
     }

@@ -88,6 +88,7 @@ impl<S: Storage> PartitionedNode<S> {
                 self.deliver_here(now, partition.unwrap_or(PartitionId::UNPLACED), request, recipient)
             }
             Request::Leave { force } => self.begin_leaving(now, recipient, force),
+            Request::Stay => self.stay(now, recipient),
             Request::Drain | Request::SetMode { .. } | Request::Retime { .. } | Request::Rekey { .. } => {
                 self.deliver_to_all(now, request, recipient)
             }

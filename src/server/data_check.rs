@@ -109,6 +109,7 @@ fn has_new_rules(config: &Config, stored: &Placement) -> Result<bool, StorageErr
 /// Opens the node on a store whose changes stay in memory.
 fn open_unchanged(config: &Config, cluster: &ClusterCredentials) -> Result<(), StorageError> {
     let Some(engine) = Engine::inspect(&config.data_dir, &config.policies)? else { return Ok(()) };
+    config.check_may_start_on(&engine)?;
     converted_state(&engine)?;
     let has_new_rules = has_new_rules(config, &split::stored_rules(&engine)?)?;
     let settings = Settings { cluster_secret: cluster.key.to_vec(), ..config.settings() };

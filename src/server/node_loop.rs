@@ -55,6 +55,7 @@ impl LoopParts {
         let chosen = of_run.clone();
         let try_open = move |retries| {
             let mut engine = open_engine(&config.data_dir, config.memory, retries)?;
+            config.check_may_start_on(&engine)?;
             engine.report_damage_to(damage_flag.clone());
             connect_engine(&mut engine, config.data_dir.clone(), clock, &metrics);
             if let Some(state) = converted_state(&engine)? {

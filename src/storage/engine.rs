@@ -289,6 +289,10 @@ impl Storage for Engine {
         self.write_ahead.as_ref().map_or(DiskRoom::Ample, WriteAhead::room)
     }
 
+    fn fill(&self) -> Option<super::DiskFill> {
+        self.write_ahead.as_ref()?.fill()
+    }
+
     fn budget(&self) -> Option<&Arc<TurnBudget>> {
         Some(&self.budget)
     }

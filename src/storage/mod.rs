@@ -28,8 +28,8 @@ use std::ops::Bound;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crate::model::PlacementError;
 use crate::model::turn_budget::TurnBudget;
+use crate::model::{NodeId, PlacementError};
 pub use batch::{Batch, RowChange};
 #[cfg(feature = "server")]
 pub(crate) use reknit_actor::parts::sync_parent;
@@ -53,6 +53,11 @@ pub enum StorageError {
     /// Another process uses the data directory.
     #[error("the data directory is in use by another process")]
     Locked,
+    /// The node of this disk has left its cluster. The files are unchanged.
+    #[error(
+        "node {0} has left its cluster; to join it again, start once with `--rejoin true`, or with an empty `data_dir`"
+    )]
+    Left(NodeId),
     /// The data is intact, but this release cannot use its format. The files are unchanged.
     #[error("{0}")]
     Format(String),
@@ -69,6 +74,15 @@ pub enum DiskRoom {
     Short,
     /// Values of peers do not fit either.
     Scarce,
+}
+
+/// The bytes on a disk that decide whether data can move to it.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub struct DiskFill {
+    /// The space of the stored data.
+    pub used: u64,
+    /// The data that still fits before the room is [low](DiskRoom::Low).
+    pub spare: u64,
 }
 
 /// A range of row keys.
@@ -132,6 +146,11 @@ pub trait Storage: Read {
     /// The room for new values.
     fn room(&self) -> DiskRoom {
         DiskRoom::Ample
+    }
+
+    /// `None` if the disk has no known size.
+    fn fill(&self) -> Option<DiskFill> {
+        None
     }
 
     /// The budget in which the store counts the rows that it reads and writes. `persist` renews it.

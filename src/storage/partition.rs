@@ -159,6 +159,10 @@ impl<S: Storage> Storage for PartitionStore<S> {
         self.whole().room()
     }
 
+    fn fill(&self) -> Option<super::DiskFill> {
+        self.whole().fill()
+    }
+
     fn has_space(&self) -> bool {
         self.whole().has_space()
     }

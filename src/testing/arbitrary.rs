@@ -352,7 +352,7 @@ fn other_message() -> impl Strategy<Value = Message> {
             if is_copy { Message::ReadReply(reply) } else { Message::NoCopyReply(reply) }
         }),
         entries().prop_map(|entries| Message::Repair(Repair { entries })),
-        reservation(),
+        prop_oneof![4 => reservation(), 1 => revocations()],
         (0_u64..3, 0_u32..2, 0_u16..3, dot_set()).prop_map(|(request, answer, part, ranges)| {
             Message::RetiredRanges(RetiredRanges {
                 part: StepPart { request, answer, part, entries: Vec::new() },
@@ -462,6 +462,11 @@ pub fn compressed_zeros(bytes: usize) -> Vec<u8> {
         (((bytes - start).min(BLOCK) << 3 | 2 | usize::from(bytes - start <= BLOCK)) as u32).to_le_bytes()
     };
     head.into_iter().chain((0..bytes).step_by(BLOCK).flat_map(block)).collect()
+}
+
+fn revocations() -> impl Strategy<Value = Message> {
+    let revoked = (node_id(), select(vec![0, 1, u64::MAX]).prop_map(crate::model::WallTime));
+    vec(revoked, 0..3).prop_map(|revoked| Message::Revocations(revoked.into()))
 }
 
 fn reservation() -> impl Strategy<Value = Message> {

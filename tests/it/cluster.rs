@@ -138,9 +138,10 @@ fn two_clusters_merge_after_a_join() {
 }
 
 #[test]
-fn a_node_that_leaves_exits_with_0_and_is_no_longer_a_member() {
+fn a_node_that_leaves_exits_with_0_and_stays_out_until_it_is_told_to_rejoin() {
     let folder = tempfile::tempdir().unwrap();
     let [node1, _node2, mut node3] = three_nodes(&folder);
+    let port3 = node3.http.port;
     node3.http.put_json("/kv/last", &json!("words"));
 
     let answer = node3.http.request("POST", "/members/leave", "application/json", b"{}").unwrap();
@@ -149,6 +150,17 @@ fn a_node_that_leaves_exits_with_0_and_is_no_longer_a_member() {
     assert_eq!(node3.wait().code(), Some(0), "{}", node3.log());
     eventually("node1 counts two", || node1.http.get("/health").json()["member_count"] == 2);
     assert_eq!(node1.http.get("/kv/last").json(), "words");
+
+    for arguments in [&["node3.yaml"][..], &["node3.yaml", "--check-config"]] {
+        let refused = crate::server::run_node(folder.path(), arguments);
+        assert!(!refused.status.success());
+        assert!(
+            String::from_utf8_lossy(&refused.stderr).contains("node node3 has left its cluster"),
+            "{refused:?}"
+        );
+    }
+    let _node3 = Server::start(folder.path(), port3, &["node3.yaml", "--rejoin", "true"]);
+    eventually("node3 is back", || alive(&node1) == 3);
 }
 
 const ONE: &str = "one-0123456789abcdefghijklmnopqrstuv";

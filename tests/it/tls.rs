@@ -81,6 +81,44 @@ fn only_nodes_with_a_certificate_of_the_authority_can_join() {
 }
 
 #[test]
+fn a_revoked_node_stays_out_also_after_restarts_and_its_replacement_gets_in() {
+    let folder = tempfile::tempdir().unwrap();
+    let folder = folder.path();
+    let ca = Some("certs/ca.pem");
+    let text =
+        |node: &Node, words: &[&str]| String::from_utf8(kv(folder, node.port, ca, words).stdout).unwrap();
+    make(folder, "certs", &["a", "b", "lost"]);
+    let a = node(folder, "a", "certs", None);
+    let b = node(folder, "b", "certs", Some(a.port));
+    let lost = node(folder, "lost", "certs", Some(a.port));
+    eventually("all have risen", || {
+        let status = text(&a, &["status"]);
+        status.contains("3 of 3 members") && status.contains("level    11")
+    });
+
+    assert_eq!(text(&a, &["members", "revoke", "lost"]), "revoked\n");
+    assert_eq!(kv(folder, a.port, ca, &["members", "revoke", "losst"]).status.code(), Some(4));
+
+    // The command has not been given to b, and a is gone.
+    eventually("b knows", || text(&b, &["events"]).contains("certificates-revoked"));
+    drop([a, b, lost]);
+    let b = node(folder, "b", "certs", None);
+    eventually("a write", || is_stored(&kv(folder, b.port, ca, &["put", "price", "42"])));
+    let lost = node(folder, "lost", "certs", Some(b.port));
+    eventually("the refusal", || text(&lost, &["events"]).contains("is revoked"));
+    assert_eq!(text(&lost, &["get", "price"]), "");
+    assert!(!text(&b, &["members"]).contains("lost"));
+
+    drop(lost);
+    for file in ["lost.pem", "lost-key.pem"] {
+        std::fs::remove_file(folder.join("certs").join(file)).unwrap();
+    }
+    make(folder, "certs", &["lost"]);
+    let replacement = node(folder, "lost", "certs", Some(b.port));
+    eventually("the replacement has the data", || text(&replacement, &["get", "price"]) == "42");
+}
+
+#[test]
 fn a_client_without_tls_or_with_another_authority_is_refused() {
     let folder = tempfile::tempdir().unwrap();
     let folder = folder.path();

@@ -7,7 +7,7 @@ use std::ops::Bound;
 
 use reknit::internals::model::{Key, Request, Version};
 use reknit::internals::node::Input;
-use reknit::internals::storage::{Batch, DiskRoom, Read, StorageError, Table};
+use reknit::internals::storage::{Batch, DiskFill, DiskRoom, Read, StorageError, Table};
 
 use crate::check::Finding;
 use crate::check::promises::COST;
@@ -78,6 +78,11 @@ impl CostMeter {
             7 => DiskRoom::Short,
             8.. => DiskRoom::Scarce,
         }
+    }
+
+    pub fn fill(&self) -> Option<DiskFill> {
+        let (used, size) = self.fill?;
+        Some(DiskFill { used: used as u64, spare: (size * 6 / 10).saturating_sub(used) as u64 })
     }
 
     /// Begins to count for an input, and returns what it may cost. Bytes are only judged on a disk with a size.

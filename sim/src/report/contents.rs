@@ -27,6 +27,9 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::SharedDigest(_)
         | Message::PartitionDigests(_)
         | Message::PartitionChanged
+        | Message::Revocations(_)
+        | Message::RoomRequest
+        | Message::RoomReply(_)
         | Message::RetiredRanges(_)
         | Message::VoteCount(_)
         | Message::Renewal(_)

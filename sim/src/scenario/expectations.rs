@@ -21,7 +21,7 @@ pub(super) const EVENTS: &str = "\
     branch-discarded caught-up clock-set-back collision collision-vote corrupt-record-dropped \
     data-of-another-node delete-repeated disk-full disk-has-space disk-low draining forgotten-returned \
     garbage-collected history-forked history-truncated index-rebuilt invented-writes \
-    kept-without-evidence leave-cancelled leave-unconfirmed left-unconfirmed level-lowered level-not-held level-raised \
+    kept-without-evidence leave-cancelled leave-resumed leave-unconfirmed left-unconfirmed level-lowered level-not-held level-raised \
     member-back member-down member-forgotten member-joined member-left member-moved member-refuted \
     member-rejoined member-suspect mode-changed name-conflict partition-gained partition-gaining \
     partition-losing partition-lost partitions-changed partitions-given-up policies-differ \

@@ -76,7 +76,8 @@ impl PowerStates {
             | Step::Change { node, .. }
             | Step::Get { node, .. }
             | Step::Call { node, .. } => self.need(node, &[On, Paused, Off, Left], "it cannot take requests"),
-            Step::Crash { node, .. } => self.turn(node, &[On, Paused], Off, "it cannot crash"),
+            // A node that hands off its partitions still runs.
+            Step::Crash { node, .. } => self.turn(node, &[On, Paused, Left], Off, "it cannot crash"),
             Step::Restart(node) => self.turn(node, &[Off], On, "it cannot restart"),
             Step::Pause(node) => self.turn(node, &[On], Paused, "it cannot pause"),
             Step::Resume(node) => self.turn(node, &[Paused], On, "it cannot resume"),

@@ -6,14 +6,16 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use reknit::internals::assembly::AssembledNode;
-use reknit::internals::model::TimeBase;
 use reknit::internals::model::turn_budget::TurnBudget;
 use reknit::internals::model::{Instant, NodeId, Now};
+use reknit::internals::model::{Revocations, TimeBase};
 use reknit::internals::node::{Flushed, Input, Pulse, StateMachine};
 use reknit::internals::partitioned::PlacementSettings;
 use reknit::internals::protocol::link::{LinkView, Switch};
 use reknit::internals::storage::memory::Memory;
-use reknit::internals::storage::{Batch, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table};
+use reknit::internals::storage::{
+    Batch, DiskFill, DiskRoom, Range, RawRow, Read, Storage, StorageError, Table,
+};
 
 use super::harness::NodeStart;
 use crate::disks::SimEngine;
@@ -92,6 +94,10 @@ impl Storage for AnyStore {
             tap.found_disk_full();
         }
         room
+    }
+
+    fn fill(&self) -> Option<DiskFill> {
+        self.2.fill()
     }
 
     fn budget(&self) -> Option<&Arc<TurnBudget>> {
@@ -203,6 +209,10 @@ impl<S: SimStore> StateMachine for AnyNode<S> {
 
     fn time_base(&self) -> TimeBase {
         self.0.time_base()
+    }
+
+    fn revocations(&self) -> &Revocations {
+        self.0.revocations()
     }
 
     fn sync_time(&self) -> Duration {

@@ -525,6 +525,39 @@ pub const LEAVE: &[ApiOperation] = &[ApiOperation {
     problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
 }];
 
+pub const STAY: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "stay",
+    about: "Cancels the departure of this node",
+    parameters: &[],
+    body: None,
+    responses: &[ResponseSpec::new(
+        200,
+        "The node stays",
+        &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+    )],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
+}];
+
+pub const REVOKE: &[ApiOperation] = &[ApiOperation {
+    method: "post",
+    id: "revoke",
+    about: "Locks out all certificates that a node has had so far, and removes it",
+    parameters: &[],
+    body: Some(RequestBody {
+        media_type: media::JSON,
+        about: "The name of the node",
+        shape: BodyShape::Json(of::<cluster::RevokeRequest>),
+        is_required: true,
+    }),
+    responses: &[ResponseSpec::new(
+        200,
+        "Revoked",
+        &[(media::JSON, BodyShape::Json(of::<cluster::OperatorDone>))],
+    )],
+    problems: &[PARAMETERS, OPERATOR_REQUESTS, NODE],
+}];
+
 pub const REMOVE: &[ApiOperation] = &[ApiOperation {
     method: "post",
     id: "remove",

@@ -91,7 +91,9 @@ impl RefusedPeer {
         match self.why {
             RefusalReason::NoUpgrade | RefusalReason::Version => StatusCode::UPGRADE_REQUIRED,
             RefusalReason::Malformed => StatusCode::BAD_REQUEST,
-            RefusalReason::NeedsSecret | RefusalReason::NeedsCertificate => StatusCode::FORBIDDEN,
+            RefusalReason::NeedsSecret | RefusalReason::NeedsCertificate | RefusalReason::Revoked => {
+                StatusCode::FORBIDDEN
+            }
             RefusalReason::Challenged | RefusalReason::WrongSecret => StatusCode::UNAUTHORIZED,
             RefusalReason::Own
             | RefusalReason::IdTaken
@@ -140,6 +142,8 @@ pub enum RefusalReason {
     NeedsSecret,
     /// The peer has shown no certificate for its node id.
     NeedsCertificate,
+    /// An operator has revoked the peer's certificate.
+    Revoked,
     /// The peer has another secret, or none.
     WrongSecret,
     /// The peer belongs to another cluster.
@@ -160,7 +164,8 @@ impl RefusalReason {
     fn of_code(code: &str) -> Option<RefusalReason> {
         use RefusalReason::*;
         let plain = [NoUpgrade, Malformed, Challenged, Version, NeedsSecret, NeedsCertificate, WrongSecret];
-        let all = plain.into_iter().chain([WrongCluster, NotJoined, Own, IdTaken, AddressTaken, Busy]);
+        let all =
+            plain.into_iter().chain([WrongCluster, NotJoined, Own, IdTaken, AddressTaken, Busy, Revoked]);
         all.into_iter().find(|why| why.code() == code)
     }
 
@@ -173,6 +178,7 @@ impl RefusalReason {
             RefusalReason::Version => "protocol-version",
             RefusalReason::NeedsSecret => "peers-need-secret",
             RefusalReason::NeedsCertificate => "peers-need-certificate",
+            RefusalReason::Revoked => "certificate-revoked",
             RefusalReason::WrongSecret => "wrong-secret",
             RefusalReason::WrongCluster => "wrong-cluster",
             RefusalReason::NotJoined => "not-joined",
@@ -195,7 +201,7 @@ impl RefusalReason {
             RefusalReason::NoUpgrade | RefusalReason::Malformed => PeerCounter::RefusedMalformed,
             RefusalReason::Version => PeerCounter::RefusedVersion,
             RefusalReason::NeedsSecret => PeerCounter::RefusedNeedsSecret,
-            RefusalReason::NeedsCertificate => PeerCounter::RefusedCertificate,
+            RefusalReason::NeedsCertificate | RefusalReason::Revoked => PeerCounter::RefusedCertificate,
             RefusalReason::WrongSecret => PeerCounter::RefusedSecret,
             RefusalReason::WrongCluster => PeerCounter::RefusedCluster,
             RefusalReason::NotJoined => PeerCounter::RefusedNotJoined,

@@ -16,6 +16,7 @@ use tokio_util::task::AbortOnDropHandle;
 use super::authentication::{self, FrameKeys, Hello, RefusalReason, RefusedPeer};
 use super::dialect::{StoreDialect, is_always_compressed};
 use super::peer_context::PeerContext;
+use super::revoked::{RevocableStream, ShownCertificate};
 use super::tls::{Io, PeerCertificate};
 use crate::model::Address;
 use crate::protocol::link::LinkFrame;
@@ -24,11 +25,11 @@ use crate::protocol::wire::codec;
 /// Maximum size of the response head.
 const ANSWER_BYTES_MAX: usize = 16 * 1024;
 
-type UpgradedConnection = Connection<TokioIo<Upgraded>>;
+type UpgradedConnection = Connection<RevocableStream<TokioIo<Upgraded>>>;
 
 impl Endpoint for PeerContext {
     type Dialect = StoreDialect;
-    type Stream = TokioIo<Upgraded>;
+    type Stream = RevocableStream<TokioIo<Upgraded>>;
 
     fn transport(&self) -> &Transport<StoreDialect> {
         &self.transport
@@ -93,20 +94,21 @@ async fn ask_in(
         return Err(refusal(answer.status(), answer.headers()));
     }
     let connected = dialing.finish(&shared.me, answer.headers()).map_err(dial_error)?;
-    shared.check_certificate(&certificate, &connected.peer.id).map_err(dial_error)?;
+    let certificate = shared.check_certificate(&certificate, &connected.peer.id).map_err(dial_error)?;
     shared.compared(connected.comparison, &connected.peer, Some(to));
     shared.note_release(&connected.peer.id, connected.release);
 
     let upgraded = hyper::upgrade::on(answer).await?;
     // The HTTP exchange is over. The task no longer owns the socket and ends by itself.
     driving.detach();
-    Ok(connection(shared.clone(), upgraded, connected.keys, connected.peer))
+    Ok(connection(shared.clone(), upgraded, certificate, connected.keys, connected.peer))
 }
 
 /// The connection after an upgrade. It compresses frames on the I/O threads, so that the loop has no extra work.
 pub(super) fn connection(
     shared: Arc<PeerContext>,
     stream: Upgraded,
+    certificate: Option<ShownCertificate>,
     keys: FrameKeys,
     peer: Hello,
 ) -> UpgradedConnection {
@@ -122,7 +124,7 @@ pub(super) fn connection(
         }
     };
     Connection {
-        frames: frames(TokioIo::new(stream), keys, codec::FRAME_BYTES_MAX),
+        frames: frames(RevocableStream::new(TokioIo::new(stream), certificate), keys, codec::FRAME_BYTES_MAX),
         peer: Peer { id: peer.id, address: peer.address, instance: peer.instance },
         prepare: Box::new(prepare),
     }

@@ -15,12 +15,18 @@ use crate::model::{Address, CertificateRole, NodeId, WallTime};
 struct CertificateLife {
     issuer: Vec<u8>,
     subject: Vec<u8>,
+    start: WallTime,
     end: WallTime,
 }
 
 /// The time at which a certificate expires. `None` if it is malformed.
 pub(super) fn expiry(certificate: &CertificateDer<'_>) -> Option<WallTime> {
     life(certificate).map(|life| life.end)
+}
+
+/// The time at which a certificate was issued. `None` if it is malformed.
+pub(super) fn issued(certificate: &CertificateDer<'_>) -> Option<WallTime> {
+    life(certificate).map(|life| life.start)
 }
 
 /// The expiry of a node's certificate, and the earliest of those above it.
@@ -47,13 +53,11 @@ fn life(certificate: &CertificateDer<'_>) -> Option<CertificateLife> {
         let _serial_number = fields.next().read_der()?;
         let _algorithm = fields.next().read_der()?;
         let issuer = fields.next().read_der()?;
-        let end = fields.next().read_sequence(|validity| {
-            let _start = validity.next().read_der()?;
-            time(validity.next())
-        })?;
+        let validity = |times: &mut BERReaderSeq<'_, '_>| Ok([time(times.next())?, time(times.next())?]);
+        let [start, end] = fields.next().read_sequence(validity)?;
         let subject = fields.next().read_der()?;
         skip_rest(fields)?;
-        Ok(CertificateLife { issuer, subject, end })
+        Ok(CertificateLife { issuer, subject, start, end })
     };
     let parsed = yasna::parse_der(certificate, |whole| {
         whole.read_sequence(|parts| {
@@ -83,12 +87,15 @@ fn skip_rest(fields: &mut BERReaderSeq<'_, '_>) -> ASN1Result<()> {
 pub(super) struct PeerExpiries {
     /// By peer, at its last connection.
     pub accepted: BTreeMap<NodeId, WallTime>,
+    /// By peer, the time at which that certificate was issued.
+    pub issued: BTreeMap<NodeId, WallTime>,
     /// By address, if the last TLS handshake of a dial has failed for it.
     pub refused: BTreeMap<Address, WallTime>,
 }
 
 impl PeerExpiries {
-    pub fn on_accepted(&mut self, peer: &NodeId, end: WallTime) {
+    pub fn on_accepted(&mut self, peer: &NodeId, issued: WallTime, end: WallTime) {
+        insert_bounded(&mut self.issued, peer.clone(), issued);
         insert_bounded(&mut self.accepted, peer.clone(), end);
     }
 

@@ -11,6 +11,7 @@ pub(crate) mod certificate_defects;
 mod expiry;
 mod kernel_clock;
 mod pulse;
+mod revoked;
 mod seals;
 pub mod tls;
 mod peer_context;

@@ -15,6 +15,7 @@ use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, R
 use super::cluster_identity::{ClusterIdentity, Comparison};
 use super::dialect::StoreDialect;
 use super::expiry::{PeerExpiries, expiry};
+use super::revoked::ShownCertificate;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
 use crate::model::release::Release;
@@ -176,19 +177,30 @@ impl PeerContext {
         self.notifier.report(self.clock.now(), Event { level, name, text });
     }
 
-    /// Checks that a peer has shown a certificate for its node id, if this node uses certificates. Notes its expiry.
+    /// Checks that a peer has shown a certificate for its node id, if this node uses certificates. Notes its times.
     ///
     /// # Errors
-    /// The certificate is missing or belongs to somebody else.
-    pub fn check_certificate(&self, shown: &PeerCertificate, peer: &NodeId) -> Result<(), RefusedPeer> {
-        if self.tls.is_none() || shown.names(peer) {
-            if let Some(end) = shown.der().and_then(expiry) {
-                self.expiries().on_accepted(peer, end);
-            }
-            return Ok(());
+    /// The certificate is missing, belongs to somebody else, or is revoked.
+    pub(super) fn check_certificate(
+        &self,
+        shown: &PeerCertificate,
+        peer: &NodeId,
+    ) -> Result<Option<ShownCertificate>, RefusedPeer> {
+        let Some(tls) = &self.tls else { return Ok(None) };
+        let Some(certificate) = shown.der().filter(|_| shown.names(peer)) else {
+            let reason = format!("node {peer} has shown no certificate for the name {peer}.{NODE_DOMAIN}");
+            return Err(RefusalReason::NeedsCertificate.refuse(reason));
+        };
+        let watched = tls.revocations().watch(peer, certificate);
+        if watched.is_revoked() {
+            let reason =
+                format!("the certificate of node {peer} is revoked; only one that was issued later gets in");
+            return Err(RefusalReason::Revoked.refuse(reason));
         }
-        let reason = format!("node {peer} has shown no certificate for the name {peer}.{NODE_DOMAIN}");
-        Err(RefusalReason::NeedsCertificate.refuse(reason))
+        if let Some(end) = expiry(certificate) {
+            self.expiries().on_accepted(peer, watched.issued, end);
+        }
+        Ok(Some(watched))
     }
 
     /// Refuses a process while another one with its id and its address runs, and was here first. The member table tells

@@ -16,6 +16,7 @@ use super::authentication::{FrameKeys, Hello, RefusalReason, RefusedPeer};
 use super::dial::connection;
 use super::network::TcpNetwork;
 use super::peer_context::PeerContext;
+use super::revoked::ShownCertificate;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
 use crate::model::{Address, CertificateRole, Member, MemberState, NodeId, WallTime};
@@ -79,7 +80,8 @@ impl Peers {
             shared.me.check_request(request.method(), request.headers(), remote, shared.seconds())?;
         let peer = accepted.peer.clone();
         let certificate = request.extensions().get::<PeerCertificate>().cloned();
-        shared.check_certificate(&certificate.unwrap_or(PeerCertificate::none()), &peer.id)?;
+        let certificate =
+            shared.check_certificate(&certificate.unwrap_or(PeerCertificate::none()), &peer.id)?;
         shared.check_twin(&peer)?;
         // Earlier releases know a node by its address.
         let is_taken =
@@ -99,7 +101,7 @@ impl Peers {
         *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
         *response.headers_mut() = headers;
         let upgrade = hyper::upgrade::on(request);
-        shared.transport.runtime.spawn(take_over(shared.clone(), upgrade, keys, peer, room));
+        shared.transport.runtime.spawn(take_over(shared.clone(), upgrade, certificate, keys, peer, room));
         Ok(response)
     }
 
@@ -170,6 +172,16 @@ impl Peers {
         Vec::from_iter(end.map(|end| (CertificateRole::Node, end)))
     }
 
+    /// Whether peers show certificates.
+    pub(crate) fn have_certificates(&self) -> bool {
+        self.shared.tls.is_some()
+    }
+
+    /// The time at which the certificate was issued that a peer has last shown to this process.
+    pub(crate) fn certificate_issued(&self, peer: &NodeId) -> Option<WallTime> {
+        self.shared.expiries().issued.get(peer).copied()
+    }
+
     /// Addresses that this node tries to reach without success, each with the reason.
     pub fn unreachable(&self) -> Vec<(Address, String)> {
         self.shared.registry().unreachable(Instant::now())
@@ -197,12 +209,13 @@ impl Peers {
 async fn take_over(
     shared: Arc<PeerContext>,
     upgrade: OnUpgrade,
+    certificate: Option<ShownCertificate>,
     keys: FrameKeys,
     peer: Hello,
     room: ConnectionPermit<PeerContext>,
 ) {
     match timeout(UPGRADE_TIMEOUT, upgrade).await {
-        Ok(Ok(upgraded)) => carry(room, connection(shared, upgraded, keys, peer)).await,
+        Ok(Ok(upgraded)) => carry(room, connection(shared, upgraded, certificate, keys, peer)).await,
         Ok(Err(_)) => shared.transport.counters.one(PeerCounter::Malformed),
         Err(_) => shared.transport.counters.one(PeerCounter::TimedOut),
     }

@@ -17,6 +17,7 @@ use rustls::pki_types::{CertificateDer, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
 use rustls::sign::Signer;
 
+use super::revoked::{SharedRevocations, ShownCertificate};
 use crate::model::NodeId;
 
 /// Keeps a seal from being valid as any other signature of the same key.
@@ -31,7 +32,7 @@ pub(super) struct Seals {
     pub chain: Vec<CertificateDer<'static>>,
     pub authority: Arc<dyn ClientCertVerifier>,
     pub algorithms: WebPkiSupportedAlgorithms,
-    pub known: BTreeMap<NodeId, CertificateDer<'static>>,
+    pub known: BTreeMap<NodeId, (CertificateDer<'static>, ShownCertificate)>,
 }
 
 impl Seals {
@@ -47,8 +48,15 @@ impl Seals {
         seal.into()
     }
 
-    /// `None` unless the seal was made with a certificate for `name`.
-    pub fn check(&mut self, from: &NodeId, name: &str, content: &[u8], mut seal: &[u8]) -> Option<()> {
+    /// `None` unless the seal was made with a certificate for `name` that is not revoked.
+    pub fn check(
+        &mut self,
+        from: &NodeId,
+        name: &str,
+        content: &[u8],
+        mut seal: &[u8],
+        revocations: &SharedRevocations,
+    ) -> Option<()> {
         let scheme = SignatureScheme::from(seal.try_get_u16().ok()?);
         let mut fields = std::iter::from_fn(|| {
             let length = usize::from(seal.try_get_u16().ok()?);
@@ -61,12 +69,15 @@ impl Seals {
                 .verify_client_cert(own, others, UnixTime::now())
                 .ok()
                 .filter(|_| has_name(own, name))?;
+            // A revoked certificate must not displace that of its node's replacement.
+            let shown = Some(revocations.watch(from, own)).filter(|shown| !shown.is_revoked())?;
             if self.known.len() >= KNOWN_MAX {
                 self.known.clear();
             }
-            self.known.insert(from.clone(), own.clone().into_owned());
+            self.known.insert(from.clone(), (own.clone().into_owned(), shown));
         }
-        let certificate = webpki::EndEntityCert::try_from(self.known.get(from)?).ok()?;
+        let (certificate, _) = self.known.get(from).filter(|(_, shown)| !shown.is_revoked())?;
+        let certificate = webpki::EndEntityCert::try_from(certificate).ok()?;
         let (_, algorithms) = self.algorithms.mapping.iter().find(|(known, _)| *known == scheme)?;
         let signed = [CONTEXT, content].concat();
         algorithms

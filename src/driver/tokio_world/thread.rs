@@ -246,6 +246,10 @@ impl TurnObserver for TurnReporter {
         self.notifier.set_time_base(base);
     }
 
+    fn set_revocations(&mut self, revocations: &crate::model::Revocations) {
+        self.peers.tls.iter().for_each(|tls| tls.revocations().set(revocations));
+    }
+
     fn set_pulse(&mut self, pulse: Pulse) {
         if let Some(pulses) = &self.pulses {
             // The thread ends only with this sender.

@@ -14,6 +14,7 @@ use tokio_rustls::{client, server};
 
 use super::certificate_defects::{CertificateDefect, defects};
 use super::expiry::chain_expiries;
+use super::revoked::SharedRevocations;
 use super::seals::Seals;
 use crate::model::{Address, CertificateRole, NodeId, WallTime};
 use crate::protocol::link::{Notary, can_be_dialled};
@@ -35,6 +36,7 @@ struct Pair {
     /// The names that peers expect in the certificate.
     names: Vec<String>,
     defects: Vec<CertificateDefect>,
+    revocations: SharedRevocations,
 }
 
 impl std::fmt::Debug for Tls {
@@ -87,7 +89,8 @@ impl Tls {
     /// it for a reason that the old one does not have.
     pub fn reload(&self, certificate: &Path, key: &Path, authority: &Path) -> Result<(), TlsError> {
         let old = self.0.read().expect("nobody panics while holding it").clone();
-        let pair = Pair::read([certificate, key, authority], old.names)?;
+        let pair =
+            Pair { revocations: old.revocations, ..Pair::read([certificate, key, authority], old.names)? };
         let is_worse = |defect: &&_| **defect == CertificateDefect::Expired || !old.defects.contains(defect);
         if let Some(defect) = pair.defects.iter().find(is_worse) {
             return Err(failed(certificate, defect));
@@ -112,6 +115,10 @@ impl Tls {
         self.keys().connect(to, stream).await
     }
 
+    pub(super) fn revocations(&self) -> SharedRevocations {
+        self.0.read().expect("nobody panics while holding it").revocations.clone()
+    }
+
     fn keys(&self) -> Arc<TlsKeys> {
         self.0.read().expect("nobody panics while holding it").keys.clone()
     }
@@ -126,7 +133,7 @@ impl Notary for Tls {
     fn check(&mut self, from: &NodeId, content: &[u8], seal: &[u8]) -> bool {
         let pair = self.0.read().expect("nobody panics while holding it");
         let mut seals = pair.seals.lock().expect("nobody panics while holding it");
-        seals.check(from, &format!("{from}.{NODE_DOMAIN}"), content, seal).is_some()
+        seals.check(from, &format!("{from}.{NODE_DOMAIN}"), content, seal, &pair.revocations).is_some()
     }
 }
 
@@ -153,7 +160,14 @@ impl Pair {
             known: Default::default(),
         };
         let seals = Arc::new(Mutex::new(seals));
-        Ok(Pair { keys, seals, path: certificate.display().to_string(), names, defects })
+        Ok(Pair {
+            keys,
+            seals,
+            path: certificate.display().to_string(),
+            names,
+            defects,
+            revocations: SharedRevocations::default(),
+        })
     }
 }
 

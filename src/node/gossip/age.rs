@@ -6,6 +6,7 @@
 use crate::model::{Member, MemberState, QuorumState, WallTime};
 use crate::node::Node;
 use crate::storage::rows::age::{self, AuthorAge};
+use crate::storage::rows::own_place::PlaceRow;
 use crate::storage::{Batch, Storage, StorageError};
 
 impl<S: Storage> Node<S> {
@@ -54,6 +55,9 @@ impl<S: Storage> Node<S> {
         if self.settings.is_partition {
             return Ok(());
         }
+        let mut batch = Batch::default();
+        PlaceRow::Leaving.put(&mut batch, None);
+        self.cx.store.apply(batch)?;
         self.store_age(AuthorAge { first_start: self.cx.membership.me().joined, after: None, has_left: true })
     }
 

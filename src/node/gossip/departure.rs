@@ -16,12 +16,29 @@ use crate::model::{DotSet, Instant, MemberState, Mode, NodeId, Refusal, Reply, R
 use crate::node::timers::NodeTimer;
 use crate::node::{Level, Node};
 use crate::protocol::questions::{self, OpenQuestion};
-use crate::storage::{Storage, StorageError};
+use crate::storage::{Read, Storage, StorageError, rows};
 
 /// Maximum time that a leaving node waits for a majority to have all of its data.
 pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
 /// Pause before a node that still owes the answer to a call looks again.
 const ANSWER_PAUSE: Duration = Duration::from_millis(10);
+
+/// The answer to a request to leave that an operator has cancelled.
+pub(crate) const CANCELLED: &str = "an operator has cancelled the departure, so this node stays";
+/// The answer to a request to stay that has nothing to cancel.
+pub(crate) const NOT_LEAVING: &str = "this node is not leaving; send the request to the node that is";
+
+/// Refuses the start of a node that has left its cluster. A supervisor restarts each process that ends, and would undo the departure.
+///
+/// # Errors
+/// The disk failed, or its node has left.
+pub(crate) fn check_has_not_left(store: &impl Read) -> Result<(), StorageError> {
+    let has_left = rows::age::load(store)?.is_some_and(|age| age.has_left);
+    match rows::identity(store)? {
+        Some(identity) if has_left => Err(StorageError::Left(identity.id)),
+        _ => Ok(()),
+    }
+}
 
 /// A node that is about to leave its cluster.
 #[derive(Debug)]
@@ -97,6 +114,17 @@ impl<S: Storage> Node<S> {
         });
         leaving.asked_by.push(id);
         leaving.is_forced |= force;
+    }
+
+    /// Cancels the departure for an operator.
+    pub(in crate::node) fn stay(&mut self, id: RequestId) {
+        let Some(leaving) = self.gossip.leaving.take() else {
+            return self.reply_to_operator(id, Err(NOT_LEAVING.into()));
+        };
+        self.timers[NodeTimer::Leaving] = None;
+        self.cx.out.event(Level::Info, "leave-cancelled", CANCELLED.into());
+        self.end_leaving(leaving, CANCELLED);
+        self.cx.out.reply(id, Reply::Done);
     }
 
     /// Ends the replica once others have confirmed its data.
@@ -206,10 +234,14 @@ impl<S: Storage> Node<S> {
     fn cancel_leaving(&mut self, leaving: Leaving, why: &str) {
         let text = format!("{why}, so it stays; start or remove the members that are down, or use force");
         self.cx.out.event(Level::Warn, "leave-unconfirmed", text.clone());
+        self.end_leaving(leaving, &text);
+    }
+
+    fn end_leaving(&mut self, leaving: Leaving, text: &str) {
         self.cx.membership.update_me(self.cx.now, |me| me.mode = leaving.before);
         self.announce_mode();
         for id in leaving.asked_by {
-            self.cx.out.reply(id, Reply::Refused(Refusal::Member(text.clone())));
+            self.cx.out.reply(id, Reply::Refused(Refusal::Member(text.to_owned())));
         }
     }
 }

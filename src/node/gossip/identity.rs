@@ -3,13 +3,14 @@
 use std::ops::Bound::Unbounded;
 
 use crate::model::placement::ZONE;
-use crate::model::{Member, MemberPlacement, MemberState, Now, QuorumState, Stamp};
+use crate::model::{Feature, Member, MemberPlacement, MemberState, Now, QuorumState, Stamp};
 use crate::node::{Level, Node, Settings};
 use crate::protocol::membership::OLD_NAMES_MAX;
 use crate::protocol::outbox::Outbox;
 use crate::storage::format::Format;
 use crate::storage::rows::Identity;
 use crate::storage::rows::age::{self, AuthorAge};
+use crate::storage::rows::own_place::PlaceRow;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Batch, Storage, StorageError, format, rows};
 
@@ -38,6 +39,10 @@ pub(in crate::node) fn start_run(
             names.push(found.id.clone());
             names.drain(..names.len().saturating_sub(OLD_NAMES_MAX));
             rows::put_old_names(&mut batch, &names);
+            if settings.placement != 0 && !settings.is_partition && format.level().has(Feature::KeptPlaces) {
+                let place = PlaceRow::PlacedAs.load(store)?.unwrap_or_else(|| found.id.clone());
+                PlaceRow::PlacedAs.put(&mut batch, Some(&place).filter(|place| **place != id));
+            }
             let before = rows::members(store)?.into_iter().find(|row| row.member.id == id);
             rows::remove_member(&mut batch, &id);
             let (boot_count, joined) =

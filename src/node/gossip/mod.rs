@@ -5,9 +5,11 @@ mod departure;
 pub(super) mod identity;
 mod level;
 mod listening;
+mod removal;
 
 pub use self::departure::LEAVE_PATIENCE;
 use self::departure::Leaving;
+pub(crate) use self::departure::{CANCELLED, NOT_LEAVING, check_has_not_left};
 use crate::model::notice::Notice;
 use crate::model::{Member, NodeId, Now, Reply, Request, RequestId, Timing, WallTime};
 use crate::node::{Node, is_due};
@@ -96,6 +98,9 @@ impl<S: Storage> Node<S> {
             Message::Checkup(note) => self.on_checkup(from, &note, None),
             Message::TimedCheckup(note, facts, prefixes) => {
                 self.on_checkup(from, &note, Some((facts, prefixes)))
+            }
+            Message::Revocations(theirs) => {
+                cx.membership.on_revocations(from, &theirs, &mut cx.rng, &mut cx.out)
             }
             Message::Refuse(refuse) => self.on_refuse(from, &refuse),
             Message::NoticeBatch(batch) => self.gossip.broadcasts.on_batch(cx, from, batch),

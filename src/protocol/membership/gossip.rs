@@ -56,6 +56,10 @@ impl GossipState {
         self.next_round.get_or_insert(now.mono);
     }
 
+    pub(super) fn forget_digest(&mut self) {
+        self.digest = None;
+    }
+
     pub(super) fn own_record_changed(&mut self, now: Now, repeats: u32) {
         self.own_repeats = repeats;
         self.record_changed(now);
@@ -201,7 +205,7 @@ impl Membership {
         0
     }
 
-    /// Digest of the records of all members that are alive, suspect or down.
+    /// Digest of the records of all members that are alive, suspect or down, and of the revocations.
     pub(super) fn digest(&mut self) -> u64 {
         if let Some(digest) = self.gossip.digest {
             return digest;
@@ -216,7 +220,7 @@ impl Membership {
             hasher.update(member.id.as_str().as_bytes());
             hasher.digest()
         };
-        let sum = counted.chain([&self.me]).map(of_member).fold(0, u64::wrapping_add);
+        let sum = counted.chain([&self.me]).map(of_member).fold(self.revoked.all.digest(), u64::wrapping_add);
         *self.gossip.digest.insert(sum.max(1))
     }
 

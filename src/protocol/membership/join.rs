@@ -240,6 +240,7 @@ impl Membership {
         if answer {
             out.send_to(&out.links.address(&sender), self.table(false));
         }
+        self.send_revocations(from, out);
     }
 
     /// Whether the sender may be a member. If not, it is refused with a reason, or its claim to the id is

@@ -6,7 +6,7 @@
 //! returns without help.
 //!
 //! `merge` merges records, `probe` and `suspicion` detect failures, `gossip` spreads changes, `join` accepts
-//! nodes, `removal` removes them, `renamed` retires old names, and `downtime` forgets those that are down for too long.
+//! nodes, `removal` removes them, `revoked` locks them out, `renamed` retires old names, and `downtime` forgets those that are down for too long.
 //! `founding` tells a new cluster from one that is out of reach. `former` knows the members of a restored backup, and `rule_change` those that lack new rules.
 //! `far` follows the link layer, `level` raises the cluster level, and `hosted` lets a partition rely on the failure detector of its node.
 
@@ -23,6 +23,7 @@ mod probe;
 mod quorum;
 mod removal;
 mod renamed;
+mod revoked;
 pub(crate) mod rule_change;
 mod suspicion;
 
@@ -69,6 +70,7 @@ pub struct Membership {
     /// Whether the stored list of old names is outdated.
     has_unsaved_names: bool,
     former: former::FormerMembers,
+    revoked: revoked::RevokedNodes,
     /// Members that joined or returned since the last call of [`Membership::take_met`].
     met: Vec<NodeId>,
     /// Whether the process of a member has ended since the last call of [`Membership::take_has_ended`].
@@ -126,6 +128,7 @@ impl Membership {
             old_names: Vec::new(),
             has_unsaved_names: false,
             former: former::FormerMembers::default(),
+            revoked: revoked::RevokedNodes::default(),
             members_max: MEMBERS_MAX,
             peers: BTreeMap::new(),
             met: Vec::new(),
@@ -325,7 +328,7 @@ impl Membership {
 
     /// Whether a record has changed since the last call of [`Membership::save`].
     pub fn has_changed(&self) -> bool {
-        !self.unsaved.is_empty()
+        !self.unsaved.is_empty() || self.revoked.is_unsaved()
     }
 
     /// Adds the records that changed since the last call to `batch`. Returns whether this node's own record
@@ -335,6 +338,7 @@ impl Membership {
             rows::put_old_names(batch, &self.old_names);
         }
         self.former.save(batch);
+        self.revoked.save(batch);
         let mut own = false;
         for id in std::mem::take(&mut self.unsaved) {
             if id == self.me.id {

@@ -56,6 +56,11 @@ impl Membership {
         Ok(())
     }
 
+    /// Whether a member has the last copy of a partition.
+    pub(crate) fn has_last_copy(&self, id: &NodeId) -> bool {
+        self.member(id).is_some_and(|member| self.loss_without(member).is_some())
+    }
+
     /// Describes the partitions of which only this member has a complete replica, if there are any. Members that are down
     /// count as copies.
     pub(super) fn loss_without(&self, member: &Member) -> Option<String> {

@@ -18,6 +18,11 @@ impl Membership {
         self
     }
 
+    /// Whether this disk had that name, and no node has answered under it since.
+    pub(crate) fn is_old_name(&self, id: &NodeId) -> bool {
+        self.old_names.contains(id)
+    }
+
     /// Marks old names as suspect, and marks those that do not reply as left.
     pub(super) fn retire_old_names(&mut self, now: Now, out: &mut Outbox) {
         for id in self.old_names.clone() {

@@ -122,6 +122,9 @@ kinds! {
     45 "reserve"                Reserve              => Sync        Control    Handshake true;
     46 "reserved-write"         ReservedWrite        => Sync        Data       Handshake true;
     47 "reservation-reply"      ReservationReply     => Sync        Control    Handshake false;
+    48 "revocations"            Revocations          => Gossip      Membership Anybody   false;
+    49 "room-request"           RoomRequest          => Host        Control    Members   false;
+    50 "room-reply"             RoomReply            => Host        Control    Members   false;
 }
 
 impl MessageKind {

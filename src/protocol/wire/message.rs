@@ -12,7 +12,7 @@ use crate::model::ranking::Burden;
 use crate::model::sent_duration;
 use crate::model::{
     Decision, Dot, DotSet, Entry, Key, LogPosition, Member, NodeId, Origin, PartitionId, Reply, Request,
-    RowDamage, Stamp, Version, WallTime,
+    Revocations, RowDamage, Stamp, Version, WallTime,
 };
 use crate::protocol::anti_entropy::sync_message::SyncMessage;
 use crate::protocol::completeness::Testimony;
@@ -133,6 +133,12 @@ pub enum Message {
     ReservationReply(u64, ReservationState),
     /// Takes the place of [`Message::Checkup`] once all members keep one time. The number is a digest of `majority_prefixes`.
     TimedCheckup(Box<CheckupNote>, ClockFacts, u64),
+    /// All revocations that the sender knows.
+    Revocations(Revocations),
+    /// The sender is about to leave, and asks how much data the receiver can take.
+    RoomRequest,
+    /// The bytes that the sender can take before its disk is nearly full; `None` if it knows no limit.
+    RoomReply(Option<u64>),
 }
 
 /// The facts by which others weigh the clock and the time of a node.

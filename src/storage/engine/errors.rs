@@ -84,6 +84,7 @@ pub fn name_it(name: &str, error: StorageError) -> StorageError {
         StorageError::Damaged(reason) => StorageError::Damaged(format!("{name}: {reason}")),
         StorageError::Format(reason) => StorageError::Format(format!("{name}: {reason}")),
         StorageError::Locked => StorageError::Locked,
+        StorageError::Left(id) => StorageError::Left(id.clone()),
         StorageError::Rules(error) => StorageError::Rules(error.clone()),
     }
 }

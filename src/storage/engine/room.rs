@@ -7,7 +7,7 @@ use std::time::Duration;
 
 use super::block::BLOCK_BYTES_MAX;
 use super::snapshot::DurableState;
-use crate::storage::{DiskRoom, StorageError, Table};
+use crate::storage::{DiskFill, DiskRoom, StorageError, Table};
 
 /// The *base* of the reserve is half of the volume, within these limits. It is for a log file, the pages that a transaction
 /// replaces, and the compaction of a nearly empty store.
@@ -29,6 +29,7 @@ const QUICK_COUNT_BYTES_MAX: u64 = 256 << 20;
 #[derive(Clone, Copy, Debug)]
 pub struct RoomGauge {
     pub room: DiskRoom,
+    pub fill: Option<DiskFill>,
     pub log_bytes_max: usize,
     /// The size of the largest input that fits into both the log and the file.
     pub input_bytes_max: usize,
@@ -41,6 +42,7 @@ pub struct RoomGauge {
 impl RoomGauge {
     pub const AMPLE: RoomGauge = RoomGauge {
         room: DiskRoom::Ample,
+        fill: None,
         log_bytes_max: usize::MAX,
         input_bytes_max: usize::MAX,
         count_interval: None,
@@ -90,6 +92,8 @@ impl RoomGauge {
             left if left < reserve + low => DiskRoom::Low,
             _ => DiskRoom::Ample,
         };
+        let used = file.saturating_sub(spare).saturating_add(logged);
+        self.fill = Some(DiskFill { used, spare: left.saturating_sub(reserve + low) });
         if free < base / 2 && file > self.file {
             database.end_old_readers();
         }

@@ -248,6 +248,10 @@ impl WriteAhead {
         self.gauge.room
     }
 
+    pub fn fill(&self) -> Option<crate::storage::DiskFill> {
+        self.gauge.fill
+    }
+
     pub fn is_turn_long(&self) -> bool {
         self.log.open_turn_bytes() >= self.gauge.log_bytes_max
     }

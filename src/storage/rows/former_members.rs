@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use super::identity::decode_identity;
 use super::member::decode_member;
+use super::own_place::PlaceRow;
 use super::{damaged, is_identity};
 use crate::model::{MemberState, NodeId};
 use crate::storage::{Batch, Read, StorageError, Table};
@@ -29,7 +30,7 @@ impl BackupMembers {
         } else if table == Table::Meta && key == ROW {
             self.others.extend(decode(value).unwrap_or_default());
         } else {
-            return false;
+            return PlaceRow::is_one(table, key);
         }
         true
     }

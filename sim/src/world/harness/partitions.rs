@@ -83,7 +83,11 @@ impl Harness {
 
     /// Follows the events with which a node reports its moves.
     pub(super) fn follow_move(&mut self, at: Duration, node: usize, event: &Event) {
-        self.nodes[node].is_leaving &= event.name != "leave-cancelled";
+        match event.name {
+            "leave-resumed" => self.nodes[node].is_leaving = true,
+            "leave-cancelled" => self.nodes[node].is_leaving = false,
+            _ => {}
+        }
         let Some((partition, _)) = split_partition(&event.text) else { return };
         match event.name {
             "partition-gaining" => {

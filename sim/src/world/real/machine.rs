@@ -131,6 +131,8 @@ impl Machine {
             .filter(|(key, value)| !RELOADED.contains(&key.as_str()) && !value.is_empty());
         let mut command = Command::new(&launcher.program);
         command.args(["serve", "node.yaml", "--data-dir=data", "--log-format=json", "--insecure-peers=true"]);
+        // The step `restart` stands for an operator, who also wants a node back that has left.
+        command.arg("--rejoin=true");
         command.args(flags.map(|(key, value)| format!("--{}={value}", key.replace('_', "-"))));
         command.args(std::mem::take(&mut self.restores).then_some("--restore=backup"));
         let own = std::env::vars_os()

@@ -77,6 +77,7 @@ fn obstacle(step: &Step, power: &PowerStates) -> Option<&'static str> {
         Step::Crash { boundary: Boundary::Damage | Boundary::IoError | Boundary::DiskFull, .. }
         | Step::Corrupt(..) => DISKS,
         Step::Shared(SharedStep::SlowDisk(..)) => DISKS,
+        Step::Crash { node, .. } if power.power(node) == PowerState::Left => "its process may have ended",
         Step::Crash { boundary: Boundary::BetweenTurns, .. } => return None,
         Step::Crash { .. } | Step::Slow(..) | Step::IsolateOn(..) => TURNS,
         Step::Shared(SharedStep::Message(_)) => MESSAGES,

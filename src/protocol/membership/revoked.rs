@@ -1,0 +1,116 @@
+//! Spreads [`Revocations`] to all members. The connections of a node enforce them.
+//!
+//! The member that takes an operator's command tells all others at once. A member that was away learns them with the next member table
+//! that it sends. They are a part of the table's digest, so pings find a member that has missed both.
+
+use super::*;
+use crate::model::{Feature, Revocations};
+use crate::protocol::outbox::Level;
+
+#[derive(Debug, Default)]
+pub(super) struct RevokedNodes {
+    pub all: Revocations,
+    is_unsaved: bool,
+}
+
+impl RevokedNodes {
+    pub fn is_unsaved(&self) -> bool {
+        self.is_unsaved
+    }
+
+    pub fn save(&mut self, batch: &mut Batch) {
+        if std::mem::take(&mut self.is_unsaved) {
+            rows::revocations::put(batch, &self.all);
+        }
+    }
+}
+
+impl Membership {
+    /// Sets the stored revocations.
+    #[must_use]
+    pub(crate) fn with_revocations(mut self, all: Revocations) -> Membership {
+        self.revoked = RevokedNodes { all, is_unsaved: false };
+        self
+    }
+
+    pub(crate) fn revocations(&self) -> &Revocations {
+        &self.revoked.all
+    }
+
+    /// Revokes the certificates of a node that were issued up to `until`. Without `force`, the node must have a record, because a
+    /// misspelt name would leave the real one in.
+    ///
+    /// # Errors
+    /// The node is unknown or is this one, too many are revoked, or some members could not follow.
+    pub(crate) fn revoke(
+        &mut self,
+        id: &NodeId,
+        until: WallTime,
+        force: bool,
+        out: &mut Outbox,
+    ) -> Result<(), String> {
+        if *id == self.me.id {
+            return Err("a node cannot revoke itself; ask another member".into());
+        }
+        if !force && !self.peers.contains_key(id) && !self.former_members().any(|former| former == id) {
+            return Err(format!("{id} is not known as a member; check the name, or use force"));
+        }
+        if !out.level.has(Feature::Revocations) {
+            return Err(format!(
+                "a revocation needs cluster level {}; upgrade all members, and remove those that are down, as with \
+                 `reknit members remove {id} --force`",
+                Feature::Revocations.level()
+            ));
+        }
+        if self.revoked.all.until(id).is_none() && self.revoked.all.iter().len() >= Revocations::NODES_MAX {
+            let limit = Revocations::NODES_MAX;
+            return Err(format!("{limit} nodes are revoked already; replace the authority instead"));
+        }
+        self.merge_revocations(&Revocations::from(vec![(id.clone(), until)]), out);
+        for peer in self.reachable().iter().filter(|peer| *peer != id) {
+            self.send_revocations(peer, out);
+        }
+        Ok(())
+    }
+
+    /// Takes the revocations of a member, and passes news on to a few others, which its sender may not reach.
+    pub(crate) fn on_revocations(
+        &mut self,
+        from: &NodeId,
+        theirs: &Revocations,
+        rng: &mut impl Rng,
+        out: &mut Outbox,
+    ) {
+        let is_member = self.member(from).is_some_and(|member| member.state != MemberState::Forgotten);
+        if self.hosted.is_some() || !is_member || !self.merge_revocations(theirs, out) {
+            return;
+        }
+        let others = self.reachable().into_iter().filter(|peer| peer != from).collect();
+        for peer in some_of(others, gossip::GOSSIP_FANOUT, rng) {
+            self.send_revocations(&peer, out);
+        }
+    }
+
+    pub(super) fn send_revocations(&self, to: &NodeId, out: &mut Outbox) {
+        let level = Feature::Revocations.level().number();
+        if !self.revoked.all.is_empty() && self.member(to).is_some_and(|member| member.protocol.max >= level)
+        {
+            out.send(to, Message::Revocations(self.revoked.all.clone()));
+        }
+    }
+
+    /// Returns whether any of them is new.
+    fn merge_revocations(&mut self, more: &Revocations, out: &mut Outbox) -> bool {
+        let merged = self.revoked.all.merged(more);
+        if merged == self.revoked.all {
+            return false;
+        }
+        for (id, _) in merged.iter().filter(|(id, until)| !self.revoked.all.covers(id, *until)) {
+            let text = format!("the certificates that {id} has had so far are revoked");
+            out.event(Level::Warn, "certificates-revoked", text);
+        }
+        self.revoked = RevokedNodes { all: merged, is_unsaved: true };
+        self.gossip.forget_digest();
+        true
+    }
+}
