@@ -55,6 +55,12 @@ impl Inbox {
         self.state().bytes.min(INBOX_BYTES_MAX)
     }
 
+    /// The number of the waiting messages, and their size.
+    pub fn waiting(&self) -> (usize, usize) {
+        let state = self.state();
+        (state.messages.len(), state.bytes.min(INBOX_BYTES_MAX))
+    }
+
     /// The waiting messages, and the reason why the client must be disconnected after them.
     pub fn take(&self) -> (Vec<RedisReply>, Option<&'static str>) {
         let mut state = self.state();

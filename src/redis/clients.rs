@@ -1,13 +1,14 @@
 //! The connected clients, and what they have done.
 
 use std::collections::BTreeMap;
-use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
+use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
 use tokio::sync::oneshot;
 
-use crate::model::Instant;
+use super::activity::ClientActivity;
+use crate::model::{Address, Instant};
 
 /// Something that is counted for `INFO`.
 #[derive(Clone, Copy)]
@@ -22,23 +23,32 @@ pub(super) enum ClientEvent {
 
 /// Each client has its own counters, so that processors share none.
 #[derive(Default)]
-pub(super) struct ClientCounters([AtomicU64; 6]);
+pub(super) struct ClientCounters {
+    counts: [AtomicU64; 6],
+    activity: Mutex<ClientActivity>,
+}
 
 impl ClientCounters {
     pub fn add(&self, event: ClientEvent, count: usize) {
         if count > 0 {
-            self.0[event as usize].fetch_add(count as u64, Ordering::Relaxed);
+            self.counts[event as usize].fetch_add(count as u64, Ordering::Relaxed);
         }
     }
 
     fn get(&self, event: ClientEvent) -> u64 {
-        self.0[event as usize].load(Ordering::Relaxed)
+        self.counts[event as usize].load(Ordering::Relaxed)
+    }
+
+    pub fn activity(&self) -> MutexGuard<'_, ClientActivity> {
+        self.activity.lock().expect("nothing panics while holding it")
     }
 }
 
 /// A client as `CLIENT LIST` shows it.
 pub(super) struct ClientRecord {
     pub address: String,
+    /// The address at which it has reached this node.
+    pub reached_at: Option<Address>,
     pub since: Instant,
     pub name: Bytes,
     pub library: (Bytes, Bytes),
@@ -62,6 +72,7 @@ impl ClientTable {
         self.received += 1;
         let record = ClientRecord {
             address,
+            reached_at: None,
             since,
             name: Bytes::new(),
             library: Default::default(),
@@ -86,7 +97,7 @@ impl ClientTable {
 
     pub fn remove(&mut self, id: u64) {
         let Some(record) = self.connected.remove(&id) else { return };
-        for (sum, own) in self.gone.0.iter_mut().zip(&record.counters.0) {
+        for (sum, own) in self.gone.counts.iter_mut().zip(&record.counters.counts) {
             *sum.get_mut() += own.load(Ordering::Relaxed);
         }
     }
@@ -101,10 +112,15 @@ impl ClientTable {
         let Some(client) = self.connected.get(&id) else { return String::new() };
         let [name, library, version] =
             [&client.name, &client.library.0, &client.library.1].map(|word| String::from_utf8_lossy(word));
-        let (age, commands) = (now.since(client.since).as_secs(), client.counters.get(ClientEvent::Command));
         let address = &client.address;
+        let local = client.reached_at.as_ref().map_or("", Address::as_str);
+        let age = now.since(client.since).as_secs();
+        let activity = client.counters.activity().fields(client.since, now);
+        let [received, sent, commands] = [ClientEvent::ByteIn, ClientEvent::ByteOut, ClientEvent::Command]
+            .map(|event| client.counters.get(event));
         format!(
-            "id={id} addr={address} name={name} age={age} tot-cmds={commands} lib-name={library} lib-ver={version}\n"
+            "id={id} addr={address} laddr={local} name={name} age={age} {activity} lib-name={library} lib-ver={version} \
+             tot-net-in={received} tot-net-out={sent} tot-cmds={commands}\n"
         )
     }
 }

@@ -9,6 +9,7 @@ use tokio::io::{AsyncReadExt, AsyncWriteExt, ReadHalf, WriteHalf};
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
+use super::activity::ClientBuffers;
 use super::clients::ClientEvent;
 use super::reply::{Protocol, RedisReply};
 use super::request::RequestReader;
@@ -83,6 +84,7 @@ pub(super) async fn serve(
     // Each poll of a token locks it, so every connection has its own.
     let mut shutdown = pin!(shutdown.child_token().cancelled_owned());
     loop {
+        show_buffers(&session, &input.reader, &output.bytes);
         let was_known = session.is_known();
         input.reader.is_known = was_known;
         // One command may authenticate the client, and so change the limit for the next.
@@ -95,7 +97,9 @@ pub(super) async fn serve(
         session.counters.add(ClientEvent::ByteIn, std::mem::take(&mut input.received));
         session.counters.add(ClientEvent::ByteOut, output.bytes.len());
         session.room().settle(output.bytes.len());
+        show_buffers(&session, &input.reader, &output.bytes);
         input.send(&mut writer, &mut output.bytes, own.budget()).await?;
+        show_buffers(&session, &input.reader, &output.bytes);
         session.room().settle(0);
         if session.is_closing() || output.is_last {
             writer.shutdown().await?;
@@ -132,6 +136,17 @@ pub(super) async fn serve(
             }
         }
     }
+}
+
+/// Lets `CLIENT LIST` see the present sizes.
+fn show_buffers(session: &RedisSession, reader: &RequestReader, output: &BytesMut) {
+    session.counters.activity().buffers = ClientBuffers {
+        input: reader.input.len(),
+        input_free: reader.input.capacity() - reader.input.len(),
+        arguments: reader.buffered_bytes() - reader.input.len(),
+        output: output.len(),
+        output_free: output.capacity() - output.len(),
+    };
 }
 
 /// Waits until other clients have lacked memory during [`PROGRESS_TIMEOUT`]. A client that holds some and has made no progress

@@ -1,11 +1,12 @@
 //! The identity of a client, and the commands that set it: `AUTH`, `HELLO` and `CLIENT`.
 
+use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use bytes::Bytes;
 
 use super::arguments::{CommandArguments, number};
-use super::clients::{ClientCounters, ClientRecord};
+use super::clients::{ClientCounters, ClientRecord, ClientTable};
 use super::info::REDIS_VERSION;
 use super::reply::{Protocol, RedisReply, ReplyError, ReplyResult, count, map, ok, text};
 use super::rights::{ClientRights, NeededRight};
@@ -123,10 +124,11 @@ impl ClientIdentity {
                 self.set(shared, version, |record| &mut record.library.1)
             }
             ("INFO", []) => Ok(text(shared.clients.lock().line(self.id, now))),
-            ("LIST", []) => {
+            ("LIST", filter) => {
                 self.rights()?.allow(NeededRight::Admin)?;
                 let clients = shared.clients.lock();
-                Ok(text(clients.connected.keys().map(|id| clients.line(*id, now)).collect::<String>()))
+                let ids = listed_clients(&clients, filter)?;
+                Ok(text(ids.into_iter().map(|id| clients.line(id, now)).collect::<String>()))
             }
             ("UNBLOCK", [id, reason @ ..]) if reason.len() < 2 => {
                 self.rights()?.allow(NeededRight::Admin)?;
@@ -168,9 +170,36 @@ impl ClientIdentity {
         Ok(ok())
     }
 
-    fn with_record<T>(&self, shared: &RedisShared, work: impl FnOnce(&mut ClientRecord) -> T) -> T {
+    pub fn with_record<T>(&self, shared: &RedisShared, work: impl FnOnce(&mut ClientRecord) -> T) -> T {
         work(
             shared.clients.lock().connected.get_mut(&self.id).expect("a client has a record until it leaves"),
         )
+    }
+}
+
+/// The ids of the clients that the words after `CLIENT LIST` select.
+fn listed_clients(clients: &ClientTable, filter: &[Bytes]) -> Result<Vec<u64>, ReplyError> {
+    let of_kind = |is_subscriber: bool| {
+        let all = clients.connected.iter();
+        all.filter(|(_, it)| it.counters.activity().is_subscriber() == is_subscriber)
+            .map(|(id, _)| *id)
+            .collect()
+    };
+    match filter {
+        [] => Ok(clients.connected.keys().copied().collect()),
+        [option, kind] if option.eq_ignore_ascii_case(b"type") => match &kind.to_ascii_lowercase()[..] {
+            b"normal" => Ok(of_kind(false)),
+            b"pubsub" => Ok(of_kind(true)),
+            // Peers do not use this port.
+            b"master" | b"replica" | b"slave" => Ok(Vec::new()),
+            _ => Err("ERR Unknown client type".into()),
+        },
+        [option, ids @ ..] if option.eq_ignore_ascii_case(b"id") && !ids.is_empty() => {
+            let ids: Result<BTreeSet<u64>, _> =
+                ids.iter().map(|id| number(id).map(i64::cast_unsigned)).collect();
+            // A repeated id must not multiply the size of the reply.
+            Ok(ids.or(Err("ERR Invalid client ID"))?.into_iter().collect())
+        }
+        _ => Err(super::arguments::SYNTAX_ERROR.into()),
     }
 }

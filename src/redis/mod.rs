@@ -16,6 +16,7 @@
     allow(dead_code, reason = "some items have callers only in connections")
 )]
 
+mod activity;
 mod arguments;
 mod blocked_table;
 mod blocking;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use bytes::Bytes;
 use tokio::sync::oneshot::{self, error::TryRecvError};
 
+use super::activity::SessionFacts;
 use super::blocking::{self, BlockedCommand};
 use super::call::CallEffects;
 use super::catalogue::{self, CommandKind, KeyPlaces};
@@ -136,6 +137,8 @@ impl ReplySink for Vec<RedisReply> {
 struct SessionState {
     identity: ClientIdentity,
     reached_at: Option<Address>,
+    /// The last command since [`SessionState::show_activity`].
+    last_command: Option<&'static str>,
     database: u8,
     /// Set between `MULTI` and `EXEC`.
     queue: Option<CommandQueue>,
@@ -234,6 +237,7 @@ impl RedisSession {
         };
         run.finish().await;
         run.state.queued.set(run.state.queue.as_ref().map_or(0, |queue| queue.bytes));
+        run.state.show_activity(&run.shared.store);
         is_paused
     }
 
@@ -249,6 +253,7 @@ impl RedisSession {
 
     /// Notes the address at which the client has reached this node.
     pub(super) fn reached_at(mut self, address: Option<Address>) -> RedisSession {
+        self.state.identity.with_record(&self.shared, |record| record.reached_at.clone_from(&address));
         self.state.reached_at = address;
         self
     }
@@ -357,6 +362,7 @@ impl SessionState {
         SessionState {
             identity,
             reached_at: None,
+            last_command: None,
             database: 0,
             queue: None,
             room: ReplyRoom::new(queued.sibling()),
@@ -368,6 +374,26 @@ impl SessionState {
             dismissal: None,
             is_closing: false,
         }
+    }
+
+    /// Lets `CLIENT LIST` see the present state.
+    fn show_activity(&mut self, store: &Store) {
+        let subscriptions = self.subscriptions.as_ref();
+        let mut activity = self.identity.counters.activity();
+        if let Some(name) = self.last_command.take() {
+            activity.last_command = Some((name, store.uptime()));
+        }
+        activity.session = SessionFacts {
+            database: self.database,
+            protocol: self.identity.protocol,
+            channels: subscriptions.map_or(0, Subscriptions::channel_count),
+            patterns: subscriptions.map_or(0, Subscriptions::pattern_count),
+            inbox: subscriptions.map(|it| Arc::clone(&it.inbox)),
+            queued: self.queue.as_ref().map(|queue| queue.commands.len()),
+            queued_bytes: self.queue.as_ref().map_or(0, |queue| queue.bytes),
+            watched: self.watched.len(),
+            is_blocked: self.blocked.is_some() || self.waits_for.is_some(),
+        };
     }
 
     /// Clients of RESP2 take every reply for a message while they have subscriptions.
@@ -437,6 +463,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
             Err(error) => return self.refuse(error),
         };
         self.counters.add(ClientEvent::Command, 1);
+        self.state.last_command = Some(command.spec.name);
         let (name, state) = (command.spec.name, &*self.state);
         if self.shared.sentinel.refuses_writes()
             && (command.spec.writes() || command.is_script() || name == "exec")
@@ -745,7 +772,10 @@ impl<S: ReplySink> SessionRun<'_, S> {
             "role" => sentinel::role(shared).await,
             "auth" => state.identity.auth(shared, arguments.rest()),
             "hello" => state.identity.hello(shared, arguments),
-            "client" => state.identity.client(shared, arguments),
+            "client" => {
+                state.show_activity(&shared.store);
+                state.identity.client(shared, arguments)
+            }
             "command" => describe::command(arguments),
             "slowlog" => shared.slow_log.lock().command(arguments),
             "config" => describe::config(shared, arguments).await,

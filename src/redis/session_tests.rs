@@ -230,6 +230,36 @@ async fn options_of_later_releases_of_redis_work() {
     assert!(last.ends_with("*1 *2 $1 x *1 *2 $3 2-0 *2 $1 b $1 2"), "{last}");
 }
 
+/// The values of these fields in the first line of `CLIENT LIST` or `CLIENT INFO`.
+fn fields_of(line: &str, names: &str) -> String {
+    let value = |name| line.split_whitespace().find_map(|field| field.strip_prefix(name)?.strip_prefix('='));
+    Vec::from_iter(names.split(' ').map(|name| value(name).unwrap_or("absent"))).join(" ")
+}
+
+#[tokio::test]
+async fn the_list_of_clients_shows_the_state_of_each_session() {
+    let bed = Bed::new();
+    let service = service(&bed);
+    let [mut writer, mut listener, mut operator] = [(); 3].map(|()| service.connect());
+    say(&mut writer, "SELECT 5 | WATCH a b c | MULTI | SET a 1 | GET a").await;
+    say(&mut listener, "HELLO 3 | SUBSCRIBE news sport | PSUBSCRIBE n*").await;
+    say(&mut operator, "PUBLISH news today").await;
+    let names = "id flags db sub psub multi watch oll cmd resp";
+
+    for (question, expected) in [
+        ("CLIENT LIST", "1 x 5 0 0 2 3 0 get 2"),
+        ("CLIENT LIST TYPE pubsub", "2 P 0 2 1 -1 0 2 psubscribe 3"),
+        ("CLIENT LIST ID 9 3", "3 N 0 0 0 -1 0 0 client 2"),
+        ("SELECT 1 | CLIENT INFO", "3 N 1 0 0 -1 0 0 client 2"),
+    ] {
+        assert_eq!(fields_of(&say(&mut operator, question).await, names), expected, "{question}");
+    }
+    let sizes = "idle qbuf qbuf-free argv-mem multi-mem obl omem tot-mem";
+    assert_eq!(fields_of(&say(&mut operator, "CLIENT INFO").await, sizes), "0 0 0 0 0 0 0 0");
+    assert_eq!(say(&mut operator, "CLIENT LIST TYPE normal").await.matches("addr= laddr=").count(), 2);
+    assert_eq!(say(&mut operator, "CLIENT LIST TYPE other").await, "-ERR Unknown client type");
+}
+
 #[tokio::test]
 async fn a_client_can_turn_its_replies_off() {
     assert_eq!(ask("CLIENT REPLY OFF | INCR n | GET n | CLIENT REPLY ON | GET n").await, "+OK $1 1");

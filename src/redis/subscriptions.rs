@@ -36,6 +36,14 @@ impl Subscriptions {
         self.channels.len() + self.patterns.len()
     }
 
+    pub fn channel_count(&self) -> usize {
+        self.channels.len()
+    }
+
+    pub fn pattern_count(&self) -> usize {
+        self.patterns.len()
+    }
+
     /// Runs `SUBSCRIBE` or `PSUBSCRIBE`. Returns a reply for each name. Notifications begin with the next change.
     pub async fn add(&mut self, arguments: &mut CommandArguments<'_>) -> Result<Vec<RedisReply>, ReplyError> {
         let (names, is_pattern) = (arguments.rest(), arguments.command.starts_with('p'));
