@@ -523,6 +523,26 @@ fn a_rule_with_tags_has_two_forms() {
 }
 
 #[test]
+fn quotes_change_no_number_and_no_truth_value() {
+    let file = "port: ~7001~\nread_only: ~True~\ncapacity: ~3~\nlabels: {rack: ~7~, fast: ~true~}\n\
+                policies: [{prefix: ~10~, policy: counter}]\n\
+                placement: [{prefix: ~20~, partitions: ~16~, replicas: ~3~, tags: ~True~}, {prefix: b, tags: ~false~}]";
+
+    for quote in ["", "\"", "'"] {
+        let config = load(&file.replace('~', quote), &[], &[]).unwrap();
+
+        assert_eq!(config.placement, flag("placement", "20=16x3+tags,b=1").unwrap().placement);
+        assert_eq!(config.policies, flag("policies", "10=counter").unwrap().policies);
+        assert_eq!(config.labels, flag("labels", "rack=7,fast=true").unwrap().labels);
+        assert_eq!(config.capacity, flag("capacity", "3").unwrap().capacity);
+        assert!(config.port == 7001 && config.read_only);
+    }
+    for field in ["partitions: '4x2'", "replicas: '300'", "tags: 'yes'"] {
+        assert!(load(&format!("placement: [{{prefix: a, {field}}}]"), &[], &[]).is_err(), "{field}");
+    }
+}
+
+#[test]
 fn a_hold_below_the_oldest_level_is_refused_with_the_way_forward() {
     let refusal = flag("max-cluster-level", "9").unwrap_err();
 

@@ -48,6 +48,8 @@ fn options() -> Options {
         duplicate_keys: DuplicateKeyPolicy::Error,
         merge_keys: MergeKeyPolicy::Error,
         strict_booleans: true,
+        // Templates of Helm and Ansible quote every value.
+        coerce_quoted_scalars: true,
     }
 }
 
