@@ -75,3 +75,45 @@ fn only_the_certificate_of_a_node_seals_its_packets() {
     }
     assert!(!takes(b"") && !takes(&[255; 9]));
 }
+
+#[tokio::test]
+async fn a_handshake_takes_one_round_trip_whichever_group_the_client_prefers() {
+    use rustls::NamedGroup::{X25519, secp256r1, secp384r1};
+
+    let folder = tempfile::tempdir().unwrap();
+    let [certificate, key, root] = ["a.pem", "a-key.pem", "ca.pem"].map(|name| folder.path().join(name));
+    let ours = authority();
+    let pair = KeyPair::generate().unwrap();
+    let own = CertificateParams::new(["localhost".to_owned()]).unwrap().signed_by(&pair, &ours).unwrap();
+    for (path, text) in [(&certificate, own.pem()), (&key, pair.serialize_pem()), (&root, ours.pem())] {
+        std::fs::write(path, text).unwrap();
+    }
+    let tls = Tls::read(&certificate, &key, &root).unwrap();
+    let listener = tokio::net::TcpListener::bind("127.0.0.1:0").await.unwrap();
+    let dial = async || TcpStream::connect(listener.local_addr().unwrap()).await.unwrap();
+    let accept = async || {
+        let stream = tls.accept(listener.accept().await.unwrap().0).await.unwrap();
+        let state = stream.get_ref().1;
+        assert_eq!(state.handshake_kind(), Some(rustls::HandshakeKind::Full));
+        state.negotiated_key_exchange_group().unwrap().name()
+    };
+
+    let (group, _peer) = tokio::join!(accept(), tls.connect("localhost:1", dial().await));
+    assert_eq!(group, X25519);
+
+    for groups in
+        [&[X25519, secp256r1, secp384r1][..], &[secp256r1, secp384r1], &[secp384r1, X25519], &[secp384r1]]
+    {
+        let mut provider = Arc::unwrap_or_clone(crypto_provider());
+        let find = |name: &_| *provider.kx_groups.iter().find(|group| group.name() == *name).unwrap();
+        provider.kx_groups = groups.iter().map(find).collect();
+        let builder = rustls::ClientConfig::builder_with_provider(Arc::new(provider));
+        let builder = builder.with_safe_default_protocol_versions().unwrap();
+        let config = builder.with_root_certificates(tls.keys().roots.clone()).with_no_client_auth();
+        let connector = tokio_rustls::TlsConnector::from(Arc::new(config));
+
+        let (group, _client) =
+            tokio::join!(accept(), connector.connect("localhost".try_into().unwrap(), dial().await));
+        assert_eq!(group, groups[0]);
+    }
+}

@@ -9,10 +9,10 @@ use rustls::crypto::CryptoProvider;
 use rustls::pki_types::pem::PemObject;
 use rustls::pki_types::{CertificateDer, PrivateKeyDer, ServerName, UnixTime};
 use rustls::server::danger::ClientCertVerifier;
-use rustls::server::{ParsedCertificate, WebPkiClientVerifier};
-use rustls::{ClientConfig, RootCertStore, ServerConfig};
+use rustls::server::{Acceptor, ParsedCertificate, WebPkiClientVerifier};
+use rustls::{ClientConfig, NamedGroup, RootCertStore, ServerConfig};
 use tokio::net::TcpStream;
-use tokio_rustls::{TlsAcceptor, TlsConnector, client, server};
+use tokio_rustls::{LazyConfigAcceptor, TlsConnector, client, server};
 
 use super::expired_callers::ExpiredCallers;
 use crate::NodeId;
@@ -20,13 +20,15 @@ use crate::NodeId;
 /// Maximum size of a PEM file, in bytes.
 pub const FILE_BYTES_MAX: u64 = 4 << 20;
 
-/// The cryptography of all TLS connections.
+/// The cryptography of all TLS connections. A client sends its key share for X25519, which nearly all servers take.
 #[expect(
     deprecated,
     reason = "ring has no post-quantum algorithms, but snow and rcgen use it too, and AWS-LC is a large C build"
 )]
 pub fn crypto_provider() -> Arc<CryptoProvider> {
-    Arc::new(rustls::crypto::ring::default_provider())
+    let mut provider = rustls::crypto::ring::default_provider();
+    provider.kx_groups.sort_by_key(|group| group.name() != NamedGroup::X25519);
+    Arc::new(provider)
 }
 
 /// One reading of the certificate files.
@@ -42,7 +44,9 @@ pub struct TlsKeys {
     /// Checks the certificates of callers.
     pub verifier: Arc<dyn ClientCertVerifier>,
     expired: Arc<ExpiredCallers>,
-    server: TlsAcceptor,
+    /// Lacks the group P-384: see [`TlsKeys::server_for`].
+    server: Arc<ServerConfig>,
+    server_with_p384: Arc<ServerConfig>,
     client: TlsConnector,
 }
 
@@ -87,15 +91,19 @@ impl TlsKeys {
         let verifier = WebPkiClientVerifier::builder_with_provider(Arc::clone(&roots), Arc::clone(&provider));
         let verifier = verifier.allow_unauthenticated().build().map_err(|error| failed(authority, error))?;
         let expired = Arc::new(ExpiredCallers::new(verifier.clone()));
-        let server = ServerConfig::builder_with_provider(Arc::clone(&provider))
-            .with_safe_default_protocol_versions()
-            .and_then(|builder| {
-                builder
-                    .with_client_cert_verifier(expired.clone())
-                    .with_single_cert(chain.clone(), key.clone_key())
-            });
-        let mut server = server.map_err(|error| failed(certificate, error))?;
-        server.alpn_protocols = vec![b"http/1.1".to_vec()];
+        let server_with = |provider: Arc<CryptoProvider>| {
+            let mut server = ServerConfig::builder_with_provider(provider)
+                .with_safe_default_protocol_versions()?
+                .with_client_cert_verifier(expired.clone())
+                .with_single_cert(chain.clone(), key.clone_key())?;
+            server.alpn_protocols = vec![b"http/1.1".to_vec()];
+            Ok::<_, rustls::Error>(Arc::new(server))
+        };
+        let mut without_p384 = CryptoProvider::clone(&provider);
+        without_p384.kx_groups.retain(|group| group.name() != NamedGroup::secp384r1);
+        let server = server_with(Arc::new(without_p384)).map_err(|error| failed(certificate, error))?;
+        let server_with_p384 =
+            server_with(Arc::clone(&provider)).map_err(|error| failed(certificate, error))?;
 
         let client = ClientConfig::builder_with_provider(provider)
             .with_safe_default_protocol_versions()
@@ -105,8 +113,8 @@ impl TlsKeys {
                     .with_client_auth_cert(chain.clone(), key.clone_key())
             });
         let client = client.map_err(|error| failed(certificate, error))?;
-        let (server, client) = (TlsAcceptor::from(Arc::new(server)), TlsConnector::from(Arc::new(client)));
-        Ok(TlsKeys { chain, key, roots, authorities, verifier, expired, server, client })
+        let client = TlsConnector::from(Arc::new(client));
+        Ok(TlsKeys { chain, key, roots, authorities, verifier, expired, server, server_with_p384, client })
     }
 
     /// The time at which the certificate of a node expired, if a call of that node was refused for it.
@@ -120,7 +128,19 @@ impl TlsKeys {
     /// # Errors
     /// The caller does not use TLS, or shows a certificate that the authority has not signed.
     pub async fn accept(&self, stream: TcpStream) -> io::Result<server::TlsStream<TcpStream>> {
-        self.server.accept(stream).await
+        let start = LazyConfigAcceptor::new(Acceptor::default(), stream).await?;
+        let server = self.server_for(start.client_hello().named_groups().unwrap_or_default());
+        start.into_stream(Arc::clone(server)).await
+    }
+
+    /// The configuration that chooses the first known one of a client's groups, for which a client sends its key share. rustls would
+    /// choose P-384 wherever it stands in the list, and ask for another share. That costs a round trip (RFC 8446, section 2.1).
+    fn server_for(&self, offered: &[NamedGroup]) -> &Arc<ServerConfig> {
+        let known = &self.server_with_p384.crypto_provider().kx_groups;
+        match offered.iter().find(|name| known.iter().any(|group| group.name() == **name)) {
+            Some(NamedGroup::secp384r1) => &self.server_with_p384,
+            _ => &self.server,
+        }
     }
 
     /// Connects to the node at this `host:port`.
