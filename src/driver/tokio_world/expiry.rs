@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::io;
 
 use reknit_actor::parts::transport::ROUTES_MAX;
+use reknit_actor::parts::transport::tls::crypto_provider;
 use rustls::CertificateError;
 use rustls::pki_types::CertificateDer;
 use yasna::tags::TAG_UTCTIME;
@@ -11,12 +12,36 @@ use yasna::{ASN1Result, BERReader, BERReaderSeq, Tag};
 
 use crate::model::{Address, CertificateRole, NodeId, WallTime};
 
+/// Maximum number of certificates between that of a node and its authority. TLS refuses a longer path.
+const INTERMEDIATES_MAX: usize = 6;
+
 /// The fields of a certificate that tell how long a chain is valid. Names are in DER.
 struct CertificateLife {
     issuer: Vec<u8>,
     subject: Vec<u8>,
     start: WallTime,
     end: WallTime,
+    public_key: Vec<u8>,
+    signed_part: Vec<u8>,
+    signature: Vec<u8>,
+}
+
+/// The certificates above another one. Of several such paths, TLS works as long as the greatest is valid.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+struct IssuerPath {
+    reaches_authority: bool,
+    /// The earliest expiry on the path.
+    end: WallTime,
+}
+
+impl CertificateLife {
+    /// An issuer needs the right name and the right key (RFC 5280, section 6.1.3).
+    fn signs(&self, other: &CertificateLife) -> bool {
+        let mut algorithms = crypto_provider().signature_verification_algorithms.all.iter();
+        self.subject == other.issuer
+            && algorithms
+                .any(|it| it.verify_signature(&self.public_key, &other.signed_part, &other.signature).is_ok())
+    }
 }
 
 /// The time at which a certificate expires. `None` if it is malformed.
@@ -29,44 +54,77 @@ pub(super) fn issued(certificate: &CertificateDer<'_>) -> Option<WallTime> {
     life(certificate).map(|life| life.start)
 }
 
-/// The expiry of a node's certificate, and the earliest of those above it.
+/// The expiry of a node's certificate, and the earliest of those above it. It verifies signatures, so keep its result.
 ///
 /// While an authority is replaced, its file has several certificates. Only one that signs the chain counts, and of these the latest.
 pub(super) fn chain_expiries(
     chain: &[CertificateDer<'_>],
     authorities: &[CertificateDer<'_>],
 ) -> Vec<(CertificateRole, WallTime)> {
-    let chain: Vec<_> = chain.iter().filter_map(life).collect();
-    let Some((own, between)) = chain.split_first() else { return Vec::new() };
-    let signs = |root: &CertificateLife| chain.iter().any(|signed| signed.issuer == root.subject);
-    let root = authorities.iter().filter_map(life).filter(signs).map(|root| root.end).max();
+    let mut chain = chain.iter().filter_map(life);
+    let Some(own) = chain.next() else { return Vec::new() };
     // Clients use their own copy of a root, and ignore the one in a chain.
-    let between = between.iter().filter(|it| it.issuer != it.subject).map(|it| it.end);
-    let authority = between.chain(root).min().map(|end| (CertificateRole::Authority, end));
+    let between: Vec<_> = chain.filter(|it| !it.signs(it)).collect();
+    let roots: Vec<_> = authorities.iter().filter_map(life).collect();
+    let path = best_path(&own, &between, &roots, INTERMEDIATES_MAX);
+    let authority = path.map(|path| (CertificateRole::Authority, path.end));
     [(CertificateRole::Node, own.end)].into_iter().chain(authority).collect()
+}
+
+/// The best path above `signed` with at most `steps` certificates of `between`. `None` if no certificate signs it.
+fn best_path(
+    signed: &CertificateLife,
+    between: &[CertificateLife],
+    roots: &[CertificateLife],
+    steps: usize,
+) -> Option<IssuerPath> {
+    let direct = roots.iter().filter(|root| root.signs(signed));
+    let direct = direct.map(|root| IssuerPath { reaches_authority: true, end: root.end });
+    let through = |issuer: &CertificateLife| match best_path(issuer, between, roots, steps - 1) {
+        Some(above) => IssuerPath { end: above.end.min(issuer.end), ..above },
+        None => IssuerPath { reaches_authority: false, end: issuer.end },
+    };
+    direct.chain(between.iter().filter(|issuer| steps > 0 && issuer.signs(signed)).map(through)).max()
 }
 
 /// Reads `Certificate` of RFC 5280, section 4.1.
 fn life(certificate: &CertificateDer<'_>) -> Option<CertificateLife> {
-    let signed_part = |fields: &mut BERReaderSeq<'_, '_>| {
-        fields.read_optional(|version| version.read_tagged(Tag::context(0), |number| number.read_u8()))?;
-        let _serial_number = fields.next().read_der()?;
-        let _algorithm = fields.next().read_der()?;
-        let issuer = fields.next().read_der()?;
-        let validity = |times: &mut BERReaderSeq<'_, '_>| Ok([time(times.next())?, time(times.next())?]);
-        let [start, end] = fields.next().read_sequence(validity)?;
-        let subject = fields.next().read_der()?;
-        skip_rest(fields)?;
-        Ok(CertificateLife { issuer, subject, start, end })
-    };
-    let parsed = yasna::parse_der(certificate, |whole| {
-        whole.read_sequence(|parts| {
-            let life = parts.next().read_sequence(signed_part)?;
-            skip_rest(parts)?;
-            Ok(life)
+    let parts = |parts: &mut BERReaderSeq<'_, '_>| {
+        let signed_part = parts.next().read_der()?;
+        let signature = bits_after_algorithm(parts)?;
+        yasna::parse_der(&signed_part, |part| {
+            part.read_sequence(|fields| {
+                fields.read_optional(|version| {
+                    version.read_tagged(Tag::context(0), |number| number.read_u8())
+                })?;
+                let _serial_number = fields.next().read_der()?;
+                let _algorithm = fields.next().read_der()?;
+                let issuer = fields.next().read_der()?;
+                let validity =
+                    |times: &mut BERReaderSeq<'_, '_>| Ok([time(times.next())?, time(times.next())?]);
+                let [start, end] = fields.next().read_sequence(validity)?;
+                let subject = fields.next().read_der()?;
+                let public_key = fields.next().read_sequence(bits_after_algorithm)?;
+                skip_rest(fields)?;
+                Ok(CertificateLife {
+                    issuer,
+                    subject,
+                    start,
+                    end,
+                    public_key,
+                    signed_part: signed_part.clone(),
+                    signature,
+                })
+            })
         })
-    });
-    parsed.ok()
+    };
+    yasna::parse_der(certificate, |whole| whole.read_sequence(parts)).ok()
+}
+
+/// Reads a signature or a public key.
+fn bits_after_algorithm(fields: &mut BERReaderSeq<'_, '_>) -> ASN1Result<Vec<u8>> {
+    let _algorithm = fields.next().read_der()?;
+    Ok(fields.next().read_bitvec_bytes()?.0)
 }
 
 fn time(field: BERReader<'_, '_>) -> ASN1Result<WallTime> {
@@ -141,7 +199,8 @@ mod tests {
     fn only_the_authorities_that_sign_a_chain_limit_it() {
         let key = || KeyPair::generate().unwrap();
         let root = |name, year| CertifiedIssuer::self_signed(params(name, year), key()).unwrap();
-        let (ours, renewed, unused) = (root("ours", 2040), root("ours", 2070), root("unused", 2001));
+        let [ours, namesake, unused] = [root("ours", 2040), root("ours", 2070), root("unused", 2001)];
+        let renewed = params("ours", 2070).self_signed(ours.key()).unwrap();
         let between = CertifiedIssuer::signed_by(params("between", 2060), key(), &ours).unwrap();
         // From 2050 on, a certificate has another type of time.
         let own = params("a", 2080).signed_by(&key(), &between).unwrap();
@@ -151,6 +210,11 @@ mod tests {
 
         assert_eq!(chain_expiries(&chain, &[unused.der().clone(), ours.der().clone()]), until(2040));
         assert_eq!(chain_expiries(&chain, &[ours.der().clone(), renewed.der().clone()]), until(2060));
+        assert_eq!(chain_expiries(&chain, &[ours.der().clone(), namesake.der().clone()]), until(2040));
+        let former = params("between", 2002).signed_by(&key(), &ours).unwrap();
+        let with_former = [own.der().clone(), former.der().clone(), between.der().clone()];
+        assert_eq!(chain_expiries(&with_former, &[renewed.der().clone()]), until(2060));
+        assert_eq!(chain_expiries(&chain, &[unused.der().clone()]), until(2060));
         assert_eq!(expiry(&CertificateDer::from(&own.der()[..40])), None);
     }
 }

@@ -37,6 +37,7 @@ struct Pair {
     names: Vec<String>,
     defects: Vec<CertificateDefect>,
     revocations: SharedRevocations,
+    expiries: Vec<(CertificateRole, WallTime)>,
 }
 
 impl std::fmt::Debug for Tls {
@@ -72,8 +73,7 @@ impl Tls {
 
     /// The times at which the certificate in use and its authority expire.
     pub(crate) fn expiries(&self) -> Vec<(CertificateRole, WallTime)> {
-        let keys = self.keys();
-        chain_expiries(&keys.chain, &keys.authorities)
+        self.0.read().expect("nobody panics while holding it").expiries.clone()
     }
 
     /// The time at which the certificate of a peer expired, if its call was refused for that since the last reload.
@@ -143,6 +143,7 @@ impl Pair {
         let keys = Arc::new(TlsKeys::read([certificate, key, authority], read)?);
         let TlsKeys { chain, key, roots, verifier, .. } = &*keys;
         let defects = defects(chain, roots, &names);
+        let expiries = chain_expiries(chain, &keys.authorities);
         let provider = crypto_provider();
         let algorithms = provider.signature_verification_algorithms;
         let signer = provider
@@ -166,6 +167,7 @@ impl Pair {
             path: certificate.display().to_string(),
             names,
             defects,
+            expiries,
             revocations: SharedRevocations::default(),
         })
     }
