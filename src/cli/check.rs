@@ -14,7 +14,8 @@ use super::progress::{ByteProgress, ProgressLine};
 use super::show::{print, size_text};
 use crate::driver::tokio_world::ClusterIdentity;
 use crate::model::{Key, PartitionId, Policies};
-use crate::storage::engine::{Engine, StoreDamage};
+use crate::storage::backup::BackupError;
+use crate::storage::engine::{Engine, LOG_FILES, STORE_FILE, StoreDamage};
 use crate::storage::gaps::{GapLayer, Harm, RowGap};
 use crate::storage::partition::{PartitionReader, dropped, stored_partitions};
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
@@ -49,7 +50,7 @@ pub(super) fn run(arguments: &CheckArguments) -> Result<(), CliFailure> {
             None => check_directory(path),
         };
     }
-    if path.file_name().is_some_and(|name| name == "reknit.redb") {
+    if path.file_name().is_some_and(|name| name == STORE_FILE || LOG_FILES.iter().any(|log| name == *log)) {
         return Err(CliFailure::Argument(format!(
             "{} is a part of a store; name its directory",
             path.display()
@@ -61,7 +62,10 @@ pub(super) fn run(arguments: &CheckArguments) -> Result<(), CliFailure> {
     let file = crate::text::open(path).map_err(|error| CliFailure::Io(path.display().to_string(), error))?;
     let remedy = "use another backup, or run `reknit backup` again";
     let content = backup::inspect(&mut BufReader::new(ProgressLine::new(file)));
-    let content = content.map_err(|error| failed(path, &format!("{error}; {remedy}")))?;
+    let content = content.map_err(|error| match error {
+        BackupError::Damaged(_) => failed(path, &format!("{error}; {remedy}")),
+        error => failed(path, &error),
+    })?;
     if let Some(damage) = content.damage() {
         return Err(failed(path, &damage));
     }

@@ -14,6 +14,7 @@ pub mod dots;
 #[cfg(any(feature = "server", feature = "simulation"))]
 pub(crate) mod duration;
 mod feature;
+pub(crate) mod file_kind;
 mod increment;
 pub mod keeper;
 mod intake;

@@ -6,6 +6,7 @@
 //! starts as a new one.
 
 mod coverage;
+mod other_file;
 mod records;
 
 use std::io::{self, Read as _, Write};
@@ -15,13 +16,13 @@ use super::format::{self, Format};
 use super::memory::Tables;
 use super::rows::policies::StoredPolicies;
 use super::{Batch, Range, Read, Storage, StorageError, Table, partition, rows, split};
+use crate::model::file_kind::FileKind;
 use crate::model::{Key, PartitionId};
 pub(crate) use coverage::Coverage;
 pub(crate) use records::BackupRecords;
 
 /// A backup begins with these words, the number of its format, and the end of a line.
 const TITLE: &str = "reknit backup ";
-const TITLE_BYTES: usize = TITLE.len();
 /// The first line of backups of the formats 1 and 2. Release d5583f5 reads no other, so their rows tell them apart.
 const MAGIC: &[u8; 16] = b"reknit backup 1\n";
 /// Maximum number of digits in the first line.
@@ -50,6 +51,9 @@ pub enum BackupError {
     /// The data is not a complete, intact backup.
     #[error("the backup is damaged: {0}")]
     Damaged(&'static str),
+    /// The data does not begin like a backup. The text says what it is.
+    #[error("{0}")]
+    OtherFile(String),
 }
 
 /// The source of a restore, which reads its backup twice: once to check it, and once to store it.
@@ -429,10 +433,14 @@ struct HashedSource<R> {
 impl<R: io::Read> HashedSource<R> {
     /// Reads the first line, and returns its number.
     fn title(&mut self) -> Result<u16, BackupError> {
-        let other = || BackupError::Damaged("it does not begin like a Reknit backup");
-        if self.array::<TITLE_BYTES>()? != *TITLE.as_bytes() {
-            return Err(other());
+        let mut head = Vec::new();
+        (&mut self.inner).take(TITLE.len() as u64).read_to_end(&mut head)?;
+        if head != TITLE.as_bytes() {
+            (&mut self.inner).take(FileKind::HEAD_BYTES).read_to_end(&mut head)?;
+            return Err(other_file::refusal(&head));
         }
+        self.took(&head);
+        let other = || BackupError::Damaged("its first line is wrong");
         let mut digits = String::new();
         loop {
             match self.array()? {

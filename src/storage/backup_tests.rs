@@ -69,6 +69,29 @@ fn a_truncated_or_changed_backup_is_detected() {
 }
 
 #[test]
+fn only_a_file_that_begins_like_a_backup_is_called_damaged() {
+    let sound = backup(&disk());
+    let archive = [&b"monday.reknit"[..], &[0; 244], b"ustar  \0", &[0; 247], &sound].concat();
+    let cases: [(&[u8], &str); 11] = [
+        (&zstd::bulk::compress(&sound, 1).unwrap(), "the file is compressed with zstd; pass its content"),
+        (b"\x1F\x8B\x08\0", "the file is compressed with gzip; pass its content"),
+        (b"BZh51AY&SY\x01", "the file is compressed with bzip2"),
+        (&archive, "the file is a tar archive"),
+        (b"{\"key\":\"a\",\"versions\":[]}\n", "the file is an export or other JSON, not a backup"),
+        (b"REDIS0012\xFA", "the file is a dump of Redis or Valkey, not a backup"),
+        (b"reknit\0\x01\0\0\0\0\0\x10\x10\0", "the file is the store of a node, not a backup"),
+        (b"key,value\na,1\n", "the file does not begin like a backup"),
+        (b"", "the file is empty"),
+        (b"rekn", "the backup is damaged: it is incomplete"),
+        (b"reknit bacjup 12\n", "the backup is damaged: its first line is wrong"),
+    ];
+    for (mut bytes, start) in cases {
+        let error = check(&mut bytes).unwrap_err().to_string();
+        assert!(error.starts_with(start), "{error}");
+    }
+}
+
+#[test]
 fn a_declared_length_reserves_nothing() {
     let mut bytes = MAGIC.to_vec();
     bytes.push(0);

@@ -4,40 +4,10 @@ use std::io::{self, BufRead, Read};
 
 use encoding_rs::{Decoder, DecoderResult, Encoding, UTF_8, UTF_16BE, UTF_16LE};
 
+use crate::model::file_kind::FileKind;
+
 /// Bytes decoded at a time.
 const PART_BYTES: usize = 64 << 10;
-/// Bytes that are enough to recognize the kind of a file.
-const HEAD_BYTES: u64 = 20;
-
-/// The first bytes of files that are taken for text by mistake, and what to tell their users.
-const NOT_TEXT: &[(&[u8], &str)] = &[
-    (b"\xFF\xFE\0\0", "the file is UTF-32; save it as UTF-8"),
-    (b"\0\0\xFE\xFF", "the file is UTF-32; save it as UTF-8"),
-    (
-        b"\x1F\x8B",
-        "the file is compressed with gzip; unpack it first (for a snapshot of Consul, use `consul kv export` instead)",
-    ),
-    (b"\x28\xB5\x2F\xFD", "the file is compressed with zstd; unpack it first"),
-    (b"PK\x03\x04", "the file is a zip archive or a workbook (xlsx, ods); unpack it, or save it as CSV"),
-    (b"\xD0\xCF\x11\xE0", "the file is an Office document (xls, doc); save it as CSV or plain text"),
-    (b"{\\rtf", "the file is rich text (RTF); save it as plain text"),
-    (b"reknit backup ", "the file is a backup; `reknit restore` and `reknit serve --restore FILE` read it"),
-    (b"\xFD7zXZ\0", "the file is compressed with xz; unpack it first"),
-    (b"BZh91AY&SY", "the file is compressed with bzip2; unpack it first"),
-    (b"\x04\x22\x4D\x18", "the file is compressed with lz4; unpack it first"),
-    (b"7z\xBC\xAF\x27\x1C", "the file is a 7z archive; unpack it first"),
-    (b"%PDF-", "the file is a PDF document; save its data as CSV or plain text"),
-    (b"SQLite format 3\0", "the file is an SQLite database; export a table with `sqlite3 -csv -header`"),
-    (b"PAR1\x15", "the file is a Parquet table; save it as CSV"),
-    (b"*2\r\n$6\r\nSELECT\r\n", APPEND_ONLY),
-    (b"file appendonly.aof.", APPEND_ONLY),
-    (
-        b"\0\0\0\0\0\0\0\0\x04\0\0\0\0\0\0\0\xED\xDA\x0C\xED",
-        "the file is a bbolt database, such as a snapshot of etcd; make a dump with `etcdctl get --prefix \"\" -w json`",
-    ),
-    (b"meta.json\0", "the file is a snapshot of Consul; make a dump with `consul kv export`"),
-];
-const APPEND_ONLY: &str = "the file belongs to an append-only file (AOF) of Redis; import the running server, or a dump from `redis-cli --rdb FILE`";
 
 /// Reads text as UTF-8 without a byte order mark. Fails with [`io::ErrorKind::InvalidData`] at the first bytes that
 /// are not text, after it has returned the text before them.
@@ -66,9 +36,9 @@ pub(super) fn as_utf8(bytes: &[u8]) -> Option<&str> {
     std::str::from_utf8(bytes).ok().filter(|_| encoding_of(bytes, None) == Ok(UTF_8) && !bytes.contains(&0))
 }
 
-fn encoding_of(head: &[u8], given: Option<&'static Encoding>) -> Result<&'static Encoding, &'static str> {
-    if let Some((_, reason)) = NOT_TEXT.iter().find(|(start, _)| head.starts_with(start)) {
-        return Err(reason);
+fn encoding_of(head: &[u8], given: Option<&'static Encoding>) -> Result<&'static Encoding, String> {
+    if let Some(FileKind { name, remedy, .. }) = FileKind::of(head) {
+        return Err(format!("the file is {name}; {remedy}"));
     }
     // UTF-16 without a mark shows in the zero bytes of its first characters.
     let unmarked = match head {
@@ -96,8 +66,8 @@ impl<R: Read> TextReader<R> {
     fn decode_part(&mut self) -> io::Result<()> {
         let mut bytes = Vec::new();
         if self.decoder.is_none() {
-            self.from.by_ref().take(HEAD_BYTES).read_to_end(&mut bytes)?;
-            let encoding = encoding_of(&bytes, self.given).map_err(invalid)?;
+            self.from.by_ref().take(FileKind::HEAD_BYTES).read_to_end(&mut bytes)?;
+            let encoding = encoding_of(&bytes, self.given).map_err(|reason| invalid(&reason))?;
             self.decoder = Some(encoding.new_decoder_with_bom_removal());
         } else {
             bytes.resize(PART_BYTES, 0);

@@ -28,13 +28,15 @@ fn a_file_gives_the_same_text_however_it_was_saved() {
 
 #[test]
 fn bytes_that_are_not_text_are_refused_with_their_line_or_their_kind() {
-    let cases: [(&[u8], &str); 6] = [
+    let cases: [(&[u8], &str); 8] = [
         (b"a\nb\ngr\xF6\xDFe\n", "line 3 is not UTF-8"),
         (b"a\ncut \xC3", "line 2 is not UTF-8"),
         (b"\xFF\xFEa\0\n\0\x00\xD8a\0", "line 2 is not UTF-16LE"),
         (b"ab\n\0\0\0", "line 2 has a zero byte"),
         (b"\x1F\x8B\x08", "gzip"),
         (b"PK\x03\x04", "xlsx"),
+        (b"BZh11AY&SY", "bzip2"),
+        (b"reknit\0\x01", "the store of a node"),
     ];
     for (bytes, cause) in cases {
         let error = read(bytes).unwrap_err();
