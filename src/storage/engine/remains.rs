@@ -40,6 +40,15 @@ pub(crate) struct StoreDamage {
     pub(super) last_turn: u64,
 }
 
+impl StoreDamage {
+    pub(super) fn note(&mut self, file: &str, fault: &str) {
+        self.fault_count += 1;
+        if self.faults.len() < FAULTS_MAX {
+            self.faults.push(format!("{file}: {fault}"));
+        }
+    }
+}
+
 /// Receives the content of a store.
 pub(super) trait RemainsSink {
     fn take(&mut self, change: RowChange<'_>) -> Result<(), StorageError>;
@@ -390,10 +399,7 @@ impl RemainsReader<'_> {
     }
 
     fn note(&mut self, file: &str, fault: &str) {
-        self.damage.fault_count += 1;
-        if self.damage.faults.len() < FAULTS_MAX {
-            self.damage.faults.push(format!("{file}: {fault}"));
-        }
+        self.damage.note(file, fault);
     }
 }
 

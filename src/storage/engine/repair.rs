@@ -10,7 +10,7 @@ use super::directory::{Directory, FILE, LOCK};
 use super::errors::{broken, name_it};
 use super::inspection::UnchangedDirectory;
 use super::memory_shares::MemoryShares;
-use super::open::{check_vacant, create};
+use super::open::{check_vacant, create, open_held};
 use super::place::Place;
 use super::rebuild::{RowCopy, fill};
 use super::remains::{self, StoreDamage};
@@ -46,7 +46,7 @@ pub(crate) struct SetAsideFile {
 }
 
 impl Engine {
-    /// Verifies all pages and the log of the store in `data_dir`, and changes nothing. `progress` gets the number of bytes that were read.
+    /// Verifies all pages and the log of the store in `data_dir`, and that redb opens it. Changes nothing. `progress` gets the number of bytes that were read.
     pub(crate) fn examine(
         data_dir: &Path,
         progress: &mut dyn FnMut(u64),
@@ -55,8 +55,14 @@ impl Engine {
         let (place, mut kept) = (UnchangedDirectory(data_dir), Memory::default());
         let keeps = |change: &RowChange<'_>| change.table == Table::Members;
         let mut copy = RowCopy { store: &mut kept, batch: Batch::default(), keeps, bytes_read: 0, progress };
-        let damage = remains::read(&place, &mut copy).map_err(|error| name_it(&place.name(), error))?;
+        let mut damage = remains::read(&place, &mut copy).map_err(|error| name_it(&place.name(), error))?;
         copy.commit()?;
+        // The sizes in the headers have no checksum, and the reading of the pages does not need them.
+        if damage.fault_count == 0
+            && let Err(StorageError::Damaged(reason)) = open_held(&place, MemoryShares::DEFAULT)
+        {
+            damage.note(FILE, &format!("all pages are sound, but the database refuses the file ({reason})"));
+        }
         Ok(ExaminedStore {
             damage,
             members: rows::members(&kept).unwrap_or_default().into_iter().map(|row| row.member).collect(),
@@ -143,3 +149,7 @@ fn recent_repairs(data_dir: &Path) -> u32 {
     let in_use = times.and_then(|(last, first)| last.duration_since(first).ok());
     if in_use >= Some(SOUND_TIME_MIN) { 0 } else { earlier.number }
 }
+
+#[cfg(test)]
+#[path = "repair_tests.rs"]
+mod tests;
