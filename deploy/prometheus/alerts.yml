@@ -54,6 +54,11 @@ groups:
         labels: { severity: ticket }
         annotations:
           summary: "Records on {{ $labels.instance }} fail their checksum. They are repaired from peers, but the disk may be failing."
+      - alert: ReknitDiskRepaired
+        expr: max by (job, member) (reknit_problems{kind="disk-repaired"}) > 0
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.member }} has repaired its damaged store. Check or replace its disk, and then delete reknit.redb.damaged-* in its data_dir."
       - alert: ReknitDataDamaged
         expr: max by (job, member, kind) (reknit_problems{kind=~"records-corrupt|records-lost|rows-unrepaired"}) > 0
         for: 5m

@@ -50,6 +50,7 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="records-lost"}', values: "1x20" }
+      - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="disk-repaired"}', values: "1x20" }
       - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="clock-wrong"}', values: "1x20" }
       - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="certificate-expiring"}', values: "1x20" }
       - { series: 'reknit_problems{job="reknit", instance="node1:8080", member="node3", kind="certificate-expired"}', values: "1x20" }
@@ -62,6 +63,11 @@ tests:
         exp_alerts:
           - exp_labels: { severity: page, job: reknit, member: node3, kind: records-lost }
             exp_annotations: { summary: "node3 has missing or damaged rows (records-lost). Start the members that are down. Write lost keys again, or restore them from a backup." }
+      - eval_time: 16m
+        alertname: ReknitDiskRepaired
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, member: node3 }
+            exp_annotations: { summary: "node3 has repaired its damaged store. Check or replace its disk, and then delete reknit.redb.damaged-* in its data_dir." }
       - eval_time: 16m
         alertname: ReknitClockWrong
         exp_alerts:

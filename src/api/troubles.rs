@@ -28,6 +28,7 @@ names! {
     CorruptRecords "records-corrupt",
     LostRecords "records-lost",
     MissingRows "rows-unrepaired",
+    RepairedDisk "disk-repaired",
     WrongClock | CorrectedClock "clock-wrong",
     DisputedClock "clock-disputed",
     OtherSettings "settings-differ",
@@ -87,6 +88,7 @@ pub(super) fn trouble_text(
             "rows are missing from the disk of {who}, and no peer has replaced them yet; start the members that are down, \
              or restore a backup, and check its disk"
         ),
+        TroubleKind::RepairedDisk(count) => repaired_disk_text(&who, count),
         TroubleKind::WrongClock(lead) => wrong_clock_text(&who, lead),
         TroubleKind::CorrectedClock(lead) => format!(
             "the clock of {who} is {} the time of the cluster, so the node uses the cluster's time; correct the clock, as with NTP, \
@@ -144,6 +146,14 @@ pub(super) fn trouble_text(
             format!("{what} of {who} expired {} ago, so new connections fail; {remedy}", from_now(end))
         }
     }
+}
+
+fn repaired_disk_text(who: &str, count: u8) -> String {
+    let times = if count > 1 { format!(" {count} times in a row") } else { String::new() };
+    format!(
+        "{who} has repaired its damaged store{times}, so its disk may be failing; check or replace the disk, and then delete \
+         `reknit.redb.damaged-{count}` in its `data_dir`"
+    )
 }
 
 fn wrong_clock_text(who: &str, lead: i64) -> String {

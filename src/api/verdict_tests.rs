@@ -182,6 +182,7 @@ fn each_trouble_is_named_with_its_member_and_its_remedy() {
         about("a", CorruptRecords(1), Alive),
         about("b", LostRecords(100), Alive),
         about("b", MissingRows, Alive),
+        about("b", RepairedDisk(2), Alive),
         about("b", WrongClock(3_599_998), Alive),
         about("a", WrongClock(-50_399_900), Alive),
         about("b", DisputedClock(-90_000), Alive),
@@ -198,6 +199,8 @@ fn each_trouble_is_named_with_its_member_and_its_remedy() {
         - b has 100 or more lost records that no member can repair; `reknit conflicts` at b lists the keys; write or delete them, or restore them from a backup
         degraded: 3 of 3 members, some data is damaged
         - rows are missing from the disk of b, and no peer has replaced them yet; start the members that are down, or restore a backup, and check its disk
+        degraded: 3 of 3 members, in sync
+        - b has repaired its damaged store 2 times in a row, so its disk may be failing; check or replace the disk, and then delete `reknit.redb.damaged-2` in its `data_dir`
         degraded: 3 of 3 members, in sync
         - the clock of b is 60 min ahead of the others': its writes beat later ones, and values expire early there; correct it, as with NTP
         degraded: 3 of 3 members, in sync

@@ -24,6 +24,8 @@ pub enum TroubleKind {
     LostRecords(u32),
     /// The scrub has missed rows, and no sync session has ended since.
     MissingRows,
+    /// The member has repaired its store this many times in a row, and still has the damaged file of the last repair.
+    RepairedDisk(u8),
     /// The clock is this many milliseconds ahead of those of most members; negative if it is behind.
     WrongClock(i64),
     /// The clock is this many milliseconds ahead of the time of the cluster, by which its node goes.

@@ -94,6 +94,7 @@ impl<S: Storage> Node<S> {
                 self.cx.replica.rekey(&self.cx.store, key)?;
                 self.cx.out.reply(id, Reply::Done);
             }
+            Request::SetRepairs { count } => self.on_repairs(id, count),
             Request::Retime { timing } => {
                 self.retime(*timing);
                 self.cx.out.reply(id, Reply::Done);

@@ -6,10 +6,11 @@ use super::Node;
 use super::Settings;
 use crate::model::keeper::KeeperRole;
 use crate::model::{
-    Dot, Feature, Instant, Member, MemberState, NodeId, Now, RowDamage, TimeBase, Trouble, TroubleKind,
+    Dot, Feature, Instant, Member, MemberState, NodeId, Now, Reply, RequestId, RowDamage, TimeBase, Trouble,
+    TroubleKind,
 };
 use crate::protocol::checkups::Checkups;
-use crate::protocol::wire::message::{CheckupNote, ClockFacts, Handshake};
+use crate::protocol::wire::message::{CheckupNote, ClockFacts, Handshake, MemberFacts};
 use crate::storage::{Read, Storage, StorageError, rows};
 
 #[derive(Debug)]
@@ -42,11 +43,23 @@ impl HealthPart {
 }
 
 impl<S: Storage> Node<S> {
-    pub(super) fn on_checkup(&mut self, from: &NodeId, note: &CheckupNote, facts: Option<(ClockFacts, u64)>) {
+    pub(super) fn on_checkup(
+        &mut self,
+        from: &NodeId,
+        note: &CheckupNote,
+        facts: Option<(ClockFacts, MemberFacts)>,
+    ) {
         self.follow_time_support();
         if let Some(checkups) = &mut self.health.checkups {
             checkups.on_note(&mut self.cx, from, note, facts);
         }
+    }
+
+    pub(super) fn on_repairs(&mut self, id: RequestId, count: u8) {
+        if let Some(checkups) = &mut self.health.checkups {
+            checkups.set_repairs(&self.cx, count);
+        }
+        self.cx.out.reply(id, Reply::Done);
     }
 
     /// See [`StateMachine::read_clock`](super::StateMachine::read_clock).

@@ -5,7 +5,7 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::Duration;
 
-use tokio::sync::mpsc;
+use tokio::sync::{Notify, mpsc};
 
 use super::error::ServerError;
 use super::repair;
@@ -35,6 +35,8 @@ pub(super) struct LoopParts {
     pub clock: SystemClock,
     pub network: TcpNetwork,
     pub envelopes: mpsc::Receiver<RequestEnvelope>,
+    /// Is notified whenever the node has been opened.
+    pub opened: Arc<Notify>,
 }
 
 impl LoopParts {
@@ -45,7 +47,7 @@ impl LoopParts {
         config: &Config,
         notifier: DurableNotifier,
     ) -> Result<(LoopThread, Config), ServerError> {
-        let LoopParts { cluster, reader, metrics, clock, network, envelopes } = self;
+        let LoopParts { cluster, reader, metrics, clock, network, envelopes, opened } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
         let has_met_damage = Arc::<AtomicBool>::default();
@@ -70,6 +72,7 @@ impl LoopParts {
                 AssembledNode::open(engine, settings, config.placement_settings(), rng(), clock.now())?;
             chosen.get_or_init(|| config);
             reader.set(Some(disk));
+            opened.notify_one();
             Ok(node)
         };
         let open_with_room = move |retries| match try_open(retries) {

@@ -6,6 +6,7 @@ use std::time::Duration;
 use futures_util::future::OptionFuture;
 use rustix::process::{Resource, getrlimit};
 use tokio::net::TcpListener;
+use tokio::sync::Notify;
 use tokio::task::JoinHandle;
 use tokio::time::timeout;
 use tokio_util::sync::CancellationToken;
@@ -13,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
 use super::ports::OpenPorts;
-use super::repair::open_repairing;
+use super::repair::{open_repairing, report_repairs};
 use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
 use crate::assembly::{HostFacts, NodeServices, STEP_TIME_MAX};
@@ -99,6 +100,7 @@ impl NodeProcess {
         show_members(&peers, reader.clone());
         let (mailbox, envelopes) = mailbox();
         let storage_metrics = StorageMetrics::default();
+        let opened = Arc::<Notify>::default();
         let parts = LoopParts {
             cluster: cluster.clone(),
             reader: reader.clone(),
@@ -106,6 +108,7 @@ impl NodeProcess {
             clock,
             network,
             envelopes,
+            opened: opened.clone(),
         };
         let (running, of_run) = parts.start(config, notifier.clone())?;
         let config = &of_run;
@@ -127,22 +130,16 @@ impl NodeProcess {
         };
         let api = start_api(app, config, &peers)?;
         let store = api.store.clone();
+        let repairs = report_repairs(store.clone(), config.data_dir.clone(), opened);
+        tokio::spawn(stop.clone().run_until_cancelled_owned(repairs));
         let router = api::router_with_peers(api, peers.clone());
         let limits = connection_limits(getrlimit(Resource::Nofile).current);
-        let host = HostFacts {
-            seed: getrandom::u64().unwrap_or_default(),
-            redis_clients_max: config.redis_port.map_or(0, |_| redis_limit(config, &limits)),
-            processor_time: Some(processor_time),
-        };
+        let host = host_facts(config, &limits);
         let services = NodeServices::start_on(store.clone(), config, &host);
         let redis = redis_listener.map(|listener| {
             let (service, clients) = (services.redis().clone(), host.redis_clients_max);
             let serving = redis::accept_clients(listener, service, tls.clone(), clients, stop.clone());
-            let (store, stop) = (store.clone(), stop.clone());
-            async move {
-                stop.run_until_cancelled(store.first_contact()).await;
-                serving.await;
-            }
+            after_first_contact(store.clone(), stop.clone(), serving)
         });
         let options = ServeOptions { limits, tls: tls.clone(), metrics, shutdown: stop.clone() };
         let serving = tokio::spawn(async {
@@ -226,6 +223,12 @@ impl NodeCredentials {
     }
 }
 
+/// Runs `serving` once a new node knows whether it lacks data, or has begun to stop.
+async fn after_first_contact(store: Store, stop: CancellationToken, serving: impl Future<Output = ()>) {
+    stop.run_until_cancelled(store.first_contact()).await;
+    serving.await;
+}
+
 fn read_tokens(config: &Config) -> Result<Tokens, ServerError> {
     match &config.tokens_file {
         Some(path) => Tokens::read(path).map_err(|error| ServerError::start("read the tokens", error)),
@@ -268,6 +271,14 @@ fn connection_limits(files_max: Option<u64>) -> ConnectionLimits {
         );
     }
     ConnectionLimits { connections_max, ..defaults }
+}
+
+fn host_facts(config: &Config, http: &ConnectionLimits) -> HostFacts {
+    HostFacts {
+        seed: getrandom::u64().unwrap_or_default(),
+        redis_clients_max: config.redis_port.map_or(0, |_| redis_limit(config, http)),
+        processor_time: Some(processor_time),
+    }
 }
 
 /// The time for which this thread has used a processor.

@@ -1,20 +1,26 @@
 //! Decides whether a node repairs its damaged store, and does so.
 #![allow(clippy::disallowed_methods, reason = "the log is for an operator who waits in real time")]
 
-use std::path::Path;
+use std::path::{Path, PathBuf};
+use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use tokio::sync::Notify;
+
 use crate::config::Config;
-use crate::model::MemberState;
+use crate::model::{MemberState, Request};
 use crate::storage::StorageError;
 use crate::storage::engine::{Engine, ExaminedStore};
 use crate::storage::gaps::Harm;
 use crate::storage::mending::MendedStore;
+use crate::store::Store;
 
 /// Maximum number of repairs in a row. A disk that needs more would only lose more.
 const REPAIRS_MAX: u32 = 3;
 /// Minimum interval between two lines about the progress.
 const LOG_INTERVAL: Duration = Duration::from_secs(2);
+/// Time between two looks for the damaged file of a repair, while there is one.
+const LOOK_INTERVAL: Duration = Duration::from_secs(2);
 
 #[derive(Clone, Copy, Debug)]
 struct RepairFacts {
@@ -73,6 +79,26 @@ pub(super) fn repair_after_run(config: &Config) -> Result<(), StorageError> {
     // A full disk may have no room for the note.
     let _ = Engine::set_suspect(&config.data_dir, true);
     repair(config).map(drop)
+}
+
+/// Tells the node of its repairs, as long as the damaged file of the last one is there. `opened` announces each opening of the store.
+pub(super) async fn report_repairs(store: Store, data_dir: PathBuf, opened: Arc<Notify>) {
+    let look = async || {
+        let data_dir = data_dir.clone();
+        let found = tokio::task::spawn_blocking(move || Engine::set_aside(&data_dir)).await.ok().flatten();
+        found.map_or(0, |file| u8::try_from(file.number).unwrap_or(u8::MAX))
+    };
+    loop {
+        opened.notified().await;
+        let mut count = look().await;
+        let mut is_news = count > 0;
+        while is_news {
+            let is_told = store.ask(Request::SetRepairs { count }, Duration::ZERO).await.is_ok();
+            is_news = count > 0 || !is_told;
+            tokio::time::sleep(LOOK_INTERVAL).await;
+            count = look().await;
+        }
+    }
 }
 
 /// Looks for damage as a start would not. Returns a warning if the node would repair it.

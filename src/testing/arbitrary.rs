@@ -17,9 +17,9 @@ use crate::protocol::conflict::counter::with_state;
 use crate::protocol::gc::dot_digest::{DotDigest, DotRanges, DotSetKind};
 use crate::protocol::wire::message::{
     CheckupNote, CheckupQuestion, ClockFacts, Dots, DotsRequest, Durable, GcWatermarks, GcWatermarksRequest,
-    Gossip, Handshake, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push, ReadReply,
-    ReadRequest, Refuse, Repair, ReservationState, ResyncCheck, ResyncVerdicts, Scope, Selection, StepEnd,
-    StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
+    Gossip, Handshake, MemberFacts, MemberTable, Ping, Pong, ProbeReport, ProbeRequest, Pull, Push,
+    ReadReply, ReadRequest, Refuse, Repair, ReservationState, ResyncCheck, ResyncVerdicts, Scope, Selection,
+    StepEnd, StepPart, SyncEqual, SyncOpen, VoteReply, VoteRequest,
 };
 use crate::protocol::wire::message::{
     Evidence, EvidenceRequest, HeldVersion, Renewal, ResyncVerdict, RetiredRanges, VoteCount,
@@ -296,7 +296,8 @@ fn vote_message() -> impl Strategy<Value = Message> {
                 Box::new(CheckupNote { run, edition, wall, damage, asks: question, answers: question });
             let facts =
                 ClockFacts { correction: asked.cast_signed(), is_checked: true, ..ClockFacts::default() };
-            if lost % 2 == 0 { Message::Checkup(note) } else { Message::TimedCheckup(note, facts, edition) }
+            let member = MemberFacts { prefixes: edition, repairs: run as u8 };
+            if lost % 2 == 0 { Message::Checkup(note) } else { Message::TimedCheckup(note, facts, member) }
         }),
         dot().prop_map(|dot| Message::DurableRequest([dot].into_iter().collect())),
         (entry(), entry(), any::<bool>()).prop_map(|(one, other, is_tie)| Message::VoteCount(Box::new(

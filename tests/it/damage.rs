@@ -93,11 +93,14 @@ fn a_member_fetches_the_keys_of_a_lost_page() {
     let folder = tempfile::tempdir().unwrap();
     let (mut node, port) = (restored_node(&folder), free_port());
     let seed = format!("127.0.0.1:{}", node.http.port);
-    let peer = Server::start(
-        folder.path(),
-        port,
-        &["--port", &port.to_string(), "--node-id", "peer", "--seed-nodes", &seed],
-    );
+    let start_peer = || {
+        Server::start(
+            folder.path(),
+            port,
+            &["--port", &port.to_string(), "--node-id", "peer", "--seed-nodes", &seed],
+        )
+    };
+    let mut peer = start_peer();
     eventually("the peer has all keys", || failing_keys(&peer) == 0);
     stop(&mut node);
     damage(&folder, |page, _| page.fill(0));
@@ -110,6 +113,17 @@ fn a_member_fetches_the_keys_of_a_lost_page() {
 
     eventually("all keys are right", || failing_keys(&node) == 0);
     assert!(node.log().contains("lost ones from the other members"), "{}", node.log());
+    let names_repair = |at: &Server| {
+        let metrics = at.http.request("GET", "/metrics", "", b"").unwrap().body;
+        String::from_utf8_lossy(&metrics)
+            .contains("reknit_problems{kind=\"disk-repaired\",member=\"restored\"} 1")
+    };
+    eventually("both members name the repair", || names_repair(&node) && names_repair(&peer));
+    stop(&mut peer);
+    let peer = start_peer();
+    eventually("a restarted member hears of it again", || names_repair(&peer));
+    fs::remove_file(folder.path().join(format!("{FILE}.damaged-1"))).unwrap();
+    eventually("the remedy ends the problem", || !names_repair(&node) && !names_repair(&peer));
 }
 
 #[test]

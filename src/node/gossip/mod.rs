@@ -96,8 +96,8 @@ impl<S: Storage> Node<S> {
             Message::Ping(ping) => self.on_ping(from, ping)?,
             Message::Pong(pong) => self.on_pong(from, pong)?,
             Message::Checkup(note) => self.on_checkup(from, &note, None),
-            Message::TimedCheckup(note, facts, prefixes) => {
-                self.on_checkup(from, &note, Some((facts, prefixes)))
+            Message::TimedCheckup(note, facts, member_facts) => {
+                self.on_checkup(from, &note, Some((facts, member_facts)))
             }
             Message::Revocations(theirs) => {
                 cx.membership.on_revocations(from, &theirs, &mut cx.rng, &mut cx.out)

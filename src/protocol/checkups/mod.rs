@@ -1,4 +1,4 @@
-//! Checkups: two members read each other's wall clocks, and tell the damage of their rows and their `majority_prefixes`.
+//! Checkups: two members read each other's wall clocks, and tell the damage of their rows, their repairs and their `majority_prefixes`.
 //!
 //! From these readings, each node [decides its time](time_vote). It asks a peer only for one of these reasons:
 //! - They have just met, and one of them is a server.
@@ -28,7 +28,7 @@ use crate::model::{
 };
 use crate::protocol::context::Context;
 use crate::protocol::questions::Asking;
-use crate::protocol::wire::message::{CheckupNote, CheckupQuestion, ClockFacts, Message};
+use crate::protocol::wire::message::{CheckupNote, CheckupQuestion, ClockFacts, MemberFacts, Message};
 
 /// Clocks agree if they differ by at most `max_clock_drift`, or by this time.
 const TOLERANCE_MIN: Duration = Duration::from_secs(15);
@@ -52,9 +52,11 @@ const REFUSAL_AGE_MAX: Duration = Duration::from_secs(600);
 pub(crate) struct Checkups {
     /// Names this process, as in its handshakes.
     run: u64,
-    /// The number of changes of `damage`, and of steps of the clock.
+    /// The number of changes of `damage` and `repairs`, and of steps of the clock.
     edition: u64,
     damage: RowDamage,
+    /// See [`MemberFacts::repairs`].
+    repairs: u8,
     /// The digest of `majority_prefixes`.
     prefixes: u64,
     /// The machine's clocks at their last step.
@@ -81,6 +83,7 @@ struct PeerCheckup {
     lead: Option<ClockLead>,
     facts: Option<ClockFacts>,
     prefixes: Option<u64>,
+    repairs: u8,
     answered: Instant,
     /// The open question. Only an answer to a message from this time on closes it.
     open: Option<(Instant, Asking)>,
@@ -121,6 +124,7 @@ impl Checkups {
             run,
             edition: 0,
             damage: RowDamage::default(),
+            repairs: 0,
             prefixes,
             steady: now,
             time: OwnTime::default(),
@@ -137,14 +141,15 @@ impl Checkups {
     pub fn on_handshake<S>(&mut self, cx: &Context<S>, from: &NodeId, run: u64, clock: Stamp) {
         self.repeat_first_question(cx.now.mono, from);
         let is_ahead = clock.millis > cx.now.wall.after(CLOCK_NOISE).0;
-        if !is_ahead && !self.damage.is_any() && !self.peers.contains_key(from) {
+        let is_damaged = self.damage.is_any() || self.repairs > 0;
+        if !is_ahead && !is_damaged && !self.peers.contains_key(from) {
             return;
         }
         let peer = self.peers.entry(from.clone()).or_default();
         peer.follow_run(run, cx.now.mono);
         let is_unmeasured = is_ahead && peer.lead.is_none();
         // The peer may have forgotten this node, and its damage.
-        if is_unmeasured || self.damage.is_any() {
+        if is_unmeasured || is_damaged {
             peer.ask(cx.now.mono);
         }
     }
@@ -164,9 +169,9 @@ impl Checkups {
         cx: &mut Context<S>,
         from: &NodeId,
         note: &CheckupNote,
-        facts: Option<(ClockFacts, u64)>,
+        facts: Option<(ClockFacts, MemberFacts)>,
     ) {
-        let (facts, prefixes) = facts.unzip();
+        let (facts, member) = facts.unzip();
         if !is_member(cx, from) {
             return;
         }
@@ -183,7 +188,8 @@ impl Checkups {
         let is_latest = note.edition >= peer.edition;
         if is_latest {
             (peer.edition, peer.damage, peer.facts) = (note.edition, note.damage, facts);
-            peer.prefixes = prefixes;
+            peer.prefixes = member.map(|it| it.prefixes);
+            peer.repairs = member.map_or(0, |it| it.repairs);
         }
         let least = ClockLead::measured(note.wall, now.wall, Duration::ZERO).least;
         if facts.is_some()
@@ -209,6 +215,13 @@ impl Checkups {
             let open = self.peers.get_mut(from).and_then(|peer| peer.open.as_mut());
             let asks = open.is_some_and(|(_, it)| is_attempt_due(it, cx, from));
             self.send(cx, from, asks, note.asks);
+        }
+    }
+
+    /// Tells all members if the number of repairs of this node has changed.
+    pub fn set_repairs<S>(&mut self, cx: &Context<S>, count: u8) {
+        if std::mem::replace(&mut self.repairs, count) != count {
+            self.announce(cx);
         }
     }
 
@@ -253,7 +266,8 @@ impl Checkups {
                 is_neighbour: cx.out.links.via(id).is_none(),
                 has_other_policies: !cx.membership.takes_data_from(id),
                 is_known: known.is_some(),
-                has_finding: known.is_some_and(|peer| differs(peer) || peer.damage.is_any()),
+                has_finding: known
+                    .is_some_and(|peer| differs(peer) || peer.damage.is_any() || peer.repairs > 0),
                 is_answer_old: known.is_some_and(|peer| now.since(peer.answered) >= age_max),
                 needs_witnesses,
                 is_vote_missing: self.reads_for_time(cx, id)
@@ -273,7 +287,7 @@ impl Checkups {
         }
     }
 
-    /// The findings about the other members, and about the clock of this node.
+    /// The findings about the other members, and about the clock and the disk of this node.
     pub fn troubles<S>(&self, cx: &Context<S>) -> Vec<Trouble> {
         let me = cx.membership.me();
         let (mut troubles, mut leads) = (Vec::new(), Vec::new());
@@ -297,10 +311,12 @@ impl Checkups {
                     name(TroubleKind::OtherMajorityPrefixes);
                 }
                 troubles.extend(peer.damage.troubles(&member.id));
+                troubles.extend(repaired_disk(&member.id, peer.repairs));
                 leads.extend(peer.time_lead(self.time.correction()).map(|lead| (&member.id, lead)));
                 troubles.extend(peer.facts.and_then(|facts| corrected_clock(&member.id, facts.correction)));
             }
         }
+        troubles.extend(repaired_disk(&me.id, self.repairs));
         troubles.extend(corrected_clock(&me.id, self.time.correction()));
         if !self.has_stepped(self.clock(cx)) {
             troubles.extend(wrong_clocks(&me.id, &leads, tolerance(cx)));
@@ -345,8 +361,9 @@ impl Checkups {
             asks: asks.then_some(CheckupQuestion { run: self.run, asked: cx.now.mono.0 }),
             answers,
         };
+        let member = MemberFacts { prefixes: self.prefixes, repairs: self.repairs };
         let message = match self.keeps_time {
-            true => Message::TimedCheckup(Box::new(note), self.own_facts(cx), self.prefixes),
+            true => Message::TimedCheckup(Box::new(note), self.own_facts(cx), member),
             false => Message::Checkup(Box::new(note)),
         };
         cx.out.send(to, message);
@@ -356,6 +373,10 @@ impl Checkups {
 /// A member with other policies exchanges no data, but its damage and its clock still need attention.
 fn is_member<S>(cx: &Context<S>, id: &NodeId) -> bool {
     cx.membership.member(id).is_some_and(|member| member.state != MemberState::Forgotten)
+}
+
+fn repaired_disk(member: &NodeId, repairs: u8) -> Option<Trouble> {
+    (repairs > 0).then(|| Trouble { member: member.clone(), kind: TroubleKind::RepairedDisk(repairs) })
 }
 
 fn corrected_clock(member: &NodeId, correction: i64) -> Option<Trouble> {

@@ -131,14 +131,23 @@ pub enum Message {
     ReservedWrite(Repair, u64),
     /// Confirms that write, or refuses either message. The number is that of the request.
     ReservationReply(u64, ReservationState),
-    /// Takes the place of [`Message::Checkup`] once all members keep one time. The number is a digest of `majority_prefixes`.
-    TimedCheckup(Box<CheckupNote>, ClockFacts, u64),
+    /// Takes the place of [`Message::Checkup`] once all members keep one time.
+    TimedCheckup(Box<CheckupNote>, ClockFacts, MemberFacts),
     /// All revocations that the sender knows.
     Revocations(Revocations),
     /// The sender is about to leave, and asks how much data the receiver can take.
     RoomRequest,
     /// The bytes that the sender can take before its disk is nearly full; `None` if it knows no limit.
     RoomReply(Option<u64>),
+}
+
+/// The facts of a checkup that the last release does not know, apart from those about time.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct MemberFacts {
+    /// A digest of `majority_prefixes`.
+    pub(crate) prefixes: u64,
+    /// The number of repairs in a row of its store, until the operator has checked the disk.
+    pub(crate) repairs: u8,
 }
 
 /// The facts by which others weigh the clock and the time of a node.

@@ -42,7 +42,8 @@ pub(crate) struct ExaminedStore {
 #[derive(Debug)]
 pub(crate) struct SetAsideFile {
     pub path: PathBuf,
-    number: u32,
+    /// The number of repairs in a row.
+    pub number: u32,
 }
 
 impl Engine {
