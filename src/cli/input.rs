@@ -8,6 +8,7 @@ use std::path::Path;
 use tempfile::SpooledTempFile;
 
 use crate::storage::backup::Rewind;
+use crate::storage::file_steps;
 
 /// The copy of a pipe moves from memory to a temporary file at this size, in bytes.
 const MEMORY_BYTES_MAX: usize = 16 << 20;
@@ -58,6 +59,7 @@ impl Rewind for &InputFile {
 
 impl Read for &InputFile {
     fn read(&mut self, buffer: &mut [u8]) -> io::Result<usize> {
+        file_steps::count();
         let mut copy = self.copy.borrow_mut();
         let Some(copy) = copy.as_mut() else { return (&self.from).read(buffer) };
         if self.is_rewound.get() {

@@ -24,8 +24,8 @@ use crate::config::{Config, ConfigError, ConfigKey, KEYS};
 use crate::driver::tokio_world::conversion;
 use crate::server::{NamedBackup, OpenPorts, Server, ServerError, check_backup, check_data};
 use crate::storage::engine::Engine;
-use crate::store::Store;
 use logging::{LogHandle, announce, print_line, start_log, targets};
+use service::StartReports;
 
 const ABOUT: &str = "Run a node of a reknit cluster. Without arguments, it runs alone on 127.0.0.1:8080 with its data in ./data";
 
@@ -130,6 +130,7 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         return Ok(());
     }
     let log = start_log(&config);
+    let start = StartReports::begin();
     keep_files_private(&config.data_dir);
     for warning in config.warnings().into_iter().chain(ignored_file(arguments)) {
         tracing::warn!(event = "configuration", "{warning}");
@@ -155,7 +156,7 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
     let runtime = tokio::runtime::Builder::new_multi_thread().enable_all().build();
     let runtime = runtime.map_err(|error| NodeFailure::start("start the I/O runtime", error))?;
     let reread = || configuration(arguments);
-    let result = runtime.block_on(run_node(config, &log, &reread));
+    let result = runtime.block_on(run_node(config, &log, &reread, start));
     // Does not wait for running tasks: they can only be reads whose clients have disconnected.
     runtime.shutdown_background();
     result
@@ -215,7 +216,12 @@ fn return_large_blocks_at_once() {
 }
 
 /// Runs the node until a signal or a failure.
-async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result<(), NodeFailure> {
+async fn run_node(
+    config: Config,
+    log: &LogHandle,
+    reread: Reread<'_>,
+    start: StartReports,
+) -> Result<(), NodeFailure> {
     let no_signals = |error| NodeFailure::start("listen for signals", error);
     let mut signals = StopSignals::listen().map_err(no_signals)?;
     // SIGHUP reloads the configuration, tokens and certificates.
@@ -223,8 +229,8 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     let ports = Arc::new(OpenPorts::bind(&config).map_err(NodeFailure::Server)?);
     let mut server = Server::open(config.clone(), ports.clone()).await.map_err(NodeFailure::Server)?;
     announce(&config);
-    service::ready();
-    let mut watchdog = start_watchdog(server.store());
+    start.ready();
+    let mut watchdog = start_watchdog(&server);
     let mut reloaded = None;
 
     loop {
@@ -240,7 +246,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
                 watchdog.abort();
                 let restart = restart::with_new_rules(server, &config, reloaded.as_ref(), &ports);
                 server = service::report_during(restart).await.map_err(NodeFailure::Server)?;
-                watchdog = start_watchdog(server.store());
+                watchdog = start_watchdog(&server);
             }
         }
     }
@@ -249,7 +255,7 @@ async fn run_node(config: Config, log: &LogHandle, reread: Reread<'_>) -> Result
     watchdog.abort();
     tokio::select! {
         biased;
-        result = server.shut_down() => result.map_err(NodeFailure::Server),
+        result = service::report_during(server.shut_down()) => result.map_err(NodeFailure::Server),
         () = signals.next() => Err(NodeFailure::start("finish the shutdown", "interrupted by a second signal")),
     }
 }
@@ -282,8 +288,8 @@ async fn reconfigure(
 }
 
 #[allow(clippy::disallowed_methods, reason = "the watchdog is a task of this process's own runtime")]
-fn start_watchdog(store: &Store) -> JoinHandle<()> {
-    tokio::spawn(service::run_watchdog(store.clone()))
+fn start_watchdog(server: &Server) -> JoinHandle<()> {
+    tokio::spawn(service::run_watchdog(server.store().clone(), server.progress.clone()))
 }
 
 /// The signals that stop a node.

@@ -7,6 +7,7 @@ mod error;
 mod node_loop;
 mod ports;
 mod process;
+mod progress;
 mod repair;
 mod slow_start;
 
@@ -26,6 +27,7 @@ pub use error::ServerError;
 pub(crate) use node_loop::rng;
 pub(crate) use ports::OpenPorts;
 use process::{NodeCredentials, NodeProcess};
+pub(crate) use progress::LoopProgress;
 
 /// A running node. It serves peers, HTTP and Redis clients like `reknit serve`, and gives its program a [`Store`].
 ///
@@ -35,6 +37,7 @@ use process::{NodeCredentials, NodeProcess};
 pub struct Server {
     store: Store,
     pub(crate) services: NodeServices,
+    pub(crate) progress: LoopProgress,
     address: SocketAddr,
     redis_address: Option<SocketAddr>,
     credentials: NodeCredentials,
@@ -72,6 +75,7 @@ impl Server {
             Ok(Server {
                 store: process.store.clone(),
                 services: process.services.clone(),
+                progress: process.progress.clone(),
                 address: config.listen(),
                 redis_address: config.redis_listen(),
                 credentials: process.credentials.clone(),

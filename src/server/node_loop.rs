@@ -8,6 +8,7 @@ use std::time::Duration;
 use tokio::sync::{Notify, mpsc};
 
 use super::error::ServerError;
+use super::progress::{LoopProgress, LoopWork};
 use super::repair;
 use crate::assembly::AssembledNode;
 use crate::config::Config;
@@ -15,7 +16,7 @@ use crate::driver::tokio_world::{
     Ballast, ClusterIdentity, LoopThread, StorageMetrics, SystemClock, TcpNetwork, connect_engine, spawn_loop,
 };
 use crate::driver::{Clock, DurableNotifier, RequestEnvelope};
-use crate::node::Settings;
+use crate::node::{Settings, StateMachine};
 use crate::protocol::link::Linking;
 use crate::storage::StorageError;
 use crate::storage::engine::Engine;
@@ -37,6 +38,7 @@ pub(super) struct LoopParts {
     pub envelopes: mpsc::Receiver<RequestEnvelope>,
     /// Is notified whenever the node has been opened.
     pub opened: Arc<Notify>,
+    pub progress: LoopProgress,
 }
 
 impl LoopParts {
@@ -47,7 +49,7 @@ impl LoopParts {
         config: &Config,
         notifier: DurableNotifier,
     ) -> Result<(LoopThread, Config), ServerError> {
-        let LoopParts { cluster, reader, metrics, clock, network, envelopes, opened } = self;
+        let LoopParts { cluster, reader, metrics, clock, network, envelopes, opened, progress } = self;
         let step = format!("open the data in {}", config.data_dir.display());
         let (config, ballast) = (config.clone(), Ballast::of(&config.data_dir));
         let has_met_damage = Arc::<AtomicBool>::default();
@@ -79,7 +81,7 @@ impl LoopParts {
             Err(StorageError::Full(_)) if ballast.as_ref().is_some_and(Ballast::release) => try_open(retries),
             opened => opened,
         };
-        let open_node = move |retries| {
+        let open_repaired = move |retries| {
             closed.set(None);
             // The damaged page may be one that a start does not read.
             if has_met_damage.load(Ordering::SeqCst) {
@@ -88,6 +90,16 @@ impl LoopParts {
             let opened = repair::open_repairing(&settings, || open_with_room(retries));
             has_met_damage.store(false, Ordering::SeqCst);
             opened
+        };
+        let open_node = move |retries| {
+            progress.set(LoopWork::Opening);
+            let result = open_repaired(retries);
+            match &result {
+                Ok(node) => progress.set(LoopWork::Running(node.budget().cloned().unwrap_or_default())),
+                Err(StorageError::Full(_)) => progress.set(LoopWork::AwaitingRoom),
+                Err(_) => {}
+            }
+            result
         };
         let node = open_node(0).map_err(|error: StorageError| ServerError::start(&step, error))?;
         let reopen = move || open_node(LOCKED_RETRIES);

@@ -14,6 +14,7 @@ use tokio_util::sync::CancellationToken;
 use super::error::ServerError;
 use super::node_loop::{LoopParts, rng};
 use super::ports::OpenPorts;
+use super::progress::LoopProgress;
 use super::repair::{open_repairing, report_repairs};
 use super::slow_start::{SLOW_AFTER, answer_probes};
 use crate::api::{self, ApiState, App, Info};
@@ -41,6 +42,7 @@ pub(super) struct NodeProcess {
     pub services: NodeServices,
     pub credentials: NodeCredentials,
     pub has_next_rules: bool,
+    pub progress: LoopProgress,
     serving: JoinHandle<()>,
     /// Stops `serving`.
     stop: CancellationToken,
@@ -101,6 +103,7 @@ impl NodeProcess {
         let (mailbox, envelopes) = mailbox();
         let storage_metrics = StorageMetrics::default();
         let opened = Arc::<Notify>::default();
+        let progress = LoopProgress::default();
         let parts = LoopParts {
             cluster: cluster.clone(),
             reader: reader.clone(),
@@ -109,6 +112,7 @@ impl NodeProcess {
             network,
             envelopes,
             opened: opened.clone(),
+            progress: progress.clone(),
         };
         let (running, of_run) = parts.start(config, notifier.clone())?;
         let config = &of_run;
@@ -147,7 +151,7 @@ impl NodeProcess {
         });
         let credentials = NodeCredentials { peers, tokens, tls };
         let has_next_rules = config.has_next_rules();
-        Ok(NodeProcess { running, store, services, credentials, has_next_rules, serving, stop })
+        Ok(NodeProcess { running, store, services, credentials, has_next_rules, progress, serving, stop })
     }
 
     /// Runs until `stop` is cancelled or the loop ends. Then it cancels `stopping`, and shuts down.

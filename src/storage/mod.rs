@@ -7,6 +7,7 @@
 pub mod backup;
 mod batch;
 pub mod engine;
+pub(crate) mod file_steps;
 pub(crate) mod format;
 #[cfg_attr(
     not(feature = "server"),

@@ -4,8 +4,6 @@
 use std::path::Path;
 use std::time::{Duration, Instant};
 
-use sd_notify::NotifyState;
-
 use super::cluster_identity::ClusterIdentity;
 use crate::model::Policies;
 use crate::storage::engine::{ConversionProgress, Engine};
@@ -14,8 +12,6 @@ use crate::storage::{StorageError, rows};
 
 /// Minimum interval between two lines about the progress.
 const LOG_INTERVAL: Duration = Duration::from_secs(2);
-/// Time for which systemd is asked to wait after each such line: an hour. The node counts all rows after the last one.
-const START_EXTENSION_MICROS: u32 = 3_600_000_000;
 
 /// Converts the store in `data_dir` if it has format 1.
 ///
@@ -44,8 +40,6 @@ pub(crate) fn log_progress() -> impl FnMut(ConversionProgress) {
         if logged.elapsed() >= LOG_INTERVAL {
             logged = Instant::now();
             tracing::info!(event = "converting", keys, "converting data of format 1");
-            // Without systemd, nobody waits for the start.
-            let _ = sd_notify::notify(&[NotifyState::ExtendTimeoutUsec(START_EXTENSION_MICROS)]);
         }
     }
 }

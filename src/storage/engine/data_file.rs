@@ -8,6 +8,8 @@ use std::sync::atomic::{AtomicBool, Ordering};
 use redb::backends::FileBackend;
 use redb::{BackendError, StorageBackend};
 
+use crate::storage::file_steps;
+
 /// An open file. If one of its syncs has failed, it leaves the page cache when it is closed.
 ///
 /// Linux reports a failed write-back once, and then treats the cached pages as written (Rebello et al., "Can Applications
@@ -47,6 +49,7 @@ impl StorageBackend for DataFile {
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        file_steps::count();
         self.backend.read(offset, out)
     }
 
@@ -55,10 +58,12 @@ impl StorageBackend for DataFile {
     }
 
     fn sync_data(&self) -> Result<(), BackendError> {
+        file_steps::count();
         self.backend.sync_data().inspect_err(|_| self.has_sync_failed.store(true, Ordering::SeqCst))
     }
 
     fn write(&self, offset: u64, data: &[u8]) -> Result<(), BackendError> {
+        file_steps::count();
         self.backend.write(offset, data)
     }
 

@@ -18,7 +18,7 @@ use super::held_writes::HeldWrites;
 use super::open::{check_no_turns, check_vacant, is_plain, open_held};
 use super::place::Place;
 use crate::model::Policies;
-use crate::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table, format1};
+use crate::storage::{Batch, Range, RawRow, Read, Storage, StorageError, Table, file_steps, format1};
 
 impl Engine {
     /// Opens the store in `data_dir` like [`Engine::open`], but all its changes stay in memory. Returns `None` if there is no
@@ -107,6 +107,7 @@ impl StorageBackend for ReadOnlyFile {
     }
 
     fn read(&self, offset: u64, out: &mut [u8]) -> Result<(), BackendError> {
+        file_steps::count();
         Ok(self.0.read_exact_at(out, offset)?)
     }
 
