@@ -14,11 +14,12 @@ groups:
         annotations:
           summary: "{{ $labels.instance }} answers HTTP, but its main loop does not respond. Its disk may hang, or it is overloaded."
       - alert: ReknitMemberDown
-        expr: max by (job) (reknit_members{state="down"}) > 0
+        # Most of the scraped nodes must agree, because one that is cut off sees all others as down.
+        expr: avg by (job, member) (reknit_member_down) > 0.5
         for: 10m
         labels: { severity: ticket }
         annotations:
-          summary: "A member has been down for ten minutes. Start it, or remove it if it will not return."
+          summary: "{{ $labels.member }} has been down for ten minutes. Start it, or remove it if it will not return."
       - alert: ReknitPartitionUnserved
         expr: max by (job) (reknit_partitions_unserved) > 0
         for: 1m

@@ -4,7 +4,12 @@ tests:
   - interval: 1m
     input_series:
       - { series: 'up{job="reknit", instance="node1:8080"}', values: "1 1 0 0 0 0" }
-      - { series: 'reknit_members{job="reknit", instance="node2:8080", state="down"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node1:8080", member="shop"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node2:8080", member="shop"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node1:8080", member="node3"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node2:8080", member="node3"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node3:8080", member="node1"}', values: "0x2 1x20" }
+      - { series: 'reknit_member_down{job="reknit", instance="node2:8080", member="node1"}', values: "0x22" }
       - { series: 'reknit_disk_full{job="reknit", instance="node3:8080"}', values: "0 0 1 1 1 1 0 0" }
       - { series: 'reknit_http_requests_total{job="reknit", instance="node2:8080", code="200"}', values: "0+600x30" }
       - { series: 'reknit_http_requests_total{job="reknit", instance="node2:8080", code="503"}', values: "0+60x30" }
@@ -32,8 +37,10 @@ tests:
       - eval_time: 15m
         alertname: ReknitMemberDown
         exp_alerts:
-          - exp_labels: { severity: ticket, job: reknit }
-            exp_annotations: { summary: "A member has been down for ten minutes. Start it, or remove it if it will not return." }
+          - exp_labels: { severity: ticket, job: reknit, member: shop }
+            exp_annotations: { summary: "shop has been down for ten minutes. Start it, or remove it if it will not return." }
+          - exp_labels: { severity: ticket, job: reknit, member: node3 }
+            exp_annotations: { summary: "node3 has been down for ten minutes. Start it, or remove it if it will not return." }
       - eval_time: 4m
         alertname: ReknitDiskFull
         exp_alerts:

@@ -189,7 +189,7 @@ fn node_registry(node: Option<(Examination, HealthLevel, Vec<PartitionView>)>) -
     }
     registry.register("limit_used_ratio", "How full a limit is; see docs/limits.md", limits);
     register_peers(&mut registry, &status, &members);
-    register_members(&mut registry, members);
+    register_members(&mut registry, &status.me.id, members);
     register_partitions(&mut registry, &partitions);
     register_events(&mut registry, status.counters);
     registry
@@ -245,7 +245,7 @@ fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberVie
         lag.get_or_create(&label).set(i64::try_from(peer.lag).unwrap_or(i64::MAX));
         behind.get_or_create(&label).set(i64::try_from(peer.behind).unwrap_or(i64::MAX));
         lag_age.get_or_create(&label).set(peer.lag_age.as_secs_f64());
-        // Leaves out peers that are down, because they cannot be in sync. The metric `members` shows them, and has
+        // Leaves out peers that are down, because they cannot be in sync. The metric `member_down` shows them, and has
         // its own alert.
         let is_up = |member: &Member| matches!(member.state, MemberState::Alive | MemberState::Suspect);
         if members.iter().any(|view| view.member.id == peer.id && is_up(&view.member)) {
@@ -263,14 +263,20 @@ fn register_peers(registry: &mut Registry, status: &Status, members: &[MemberVie
     registry.register_with_unit("divergence_age", help, Unit::Seconds, age);
 }
 
-fn register_members(registry: &mut Registry, members: Vec<MemberView>) {
+fn register_members(registry: &mut Registry, me: &NodeId, members: Vec<MemberView>) {
     let by_state: Family<StateLabel, Gauge> = Family::default();
     for state in ["alive", "suspect", "down", "left", "forgotten"] {
         by_state.get_or_create(&StateLabel { state }).set(0);
     }
+    let down: Family<MemberLabel, Gauge> = Family::default();
     for MemberView { member, .. } in members {
         by_state.get_or_create(&StateLabel { state: state_name(member.state) }).inc();
+        if member.id != *me && member.state <= MemberState::Down {
+            let label = MemberLabel { member: member.id.to_string() };
+            down.get_or_create(&label).set((member.state == MemberState::Down).into());
+        }
     }
+    registry.register("member_down", "Whether this node sees this other member as down", down);
     registry.register("members", "Members by their state as this node sees it, itself included", by_state);
 }
 
