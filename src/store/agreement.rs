@@ -126,10 +126,7 @@ fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<
     let is_awaited = others.clone().any(awaits_own);
     let model = others.filter(|member| member.policies == digest).min_by_key(|member| member.state)?;
     let theirs = SharedSettings::of(model);
-    let remedy = match is_awaited && !matches!(me.quorum, QuorumState::Counted(_)) {
-        true => "the cluster still waits for these rules, so start this node anew with the former ones, and then with these".into(),
-        false => format!("restart it with the settings of {}", model.id),
-    };
+    let remedy = remedy(own, model, is_awaited && !matches!(me.quorum, QuorumState::Counted(_)));
     let text = format!(
         "unlike its cluster, this node has {}, so it gets no data and may lack any key; {remedy}",
         own.difference(theirs)?
@@ -138,6 +135,29 @@ fn difference(own: SharedSettings, me: &Identity, members: &[Member]) -> Option<
         && [me.quorum, model.quorum].iter().all(|quorum| matches!(quorum, QuorumState::Counted(_)))
         && me.boot_count.max(model.boot_count) > 1;
     Some(SettingsDifference { text, is_change_of_rules })
+}
+
+/// How a node gets to the settings of its cluster, which `model` has. `is_early` means that the node is new, and that its own
+/// settings are those for which the cluster waits.
+fn remedy(own: SharedSettings, model: &Member, is_early: bool) -> String {
+    let id = &model.id;
+    // A disk cannot return to fewer rules or partitions. The digests do not tell whether the cluster has fewer.
+    let has_other_partitions =
+        own.placement.is_some() && own.placement != SharedSettings::of(model).placement;
+    match (is_early, has_other_partitions) {
+        (true, true) => format!(
+            "the cluster still waits for these rules, so restart the members that `reknit status` at {id} names with them; \
+             or start this node with the former rules and an empty `data_dir`, which loses the writes that only it has"
+        ),
+        (true, false) => {
+            "the cluster still waits for these rules, so restart this node with the former ones, and then with these".into()
+        }
+        (false, true) => format!(
+            "restart it with the settings of {id}; if it refuses them because its disk has further rules or partitions, give \
+             these to all members, or start it with an empty `data_dir`, which loses the writes that only it has"
+        ),
+        (false, false) => format!("restart it with the settings of {id}"),
+    }
 }
 
 #[cfg(test)]

@@ -66,3 +66,16 @@ fn only_a_restarted_member_with_the_same_policies_is_in_a_change_of_rules() {
     assert!(is_change(1, counted, 2));
     assert!(!is_change(2, counted, 2) && !is_change(1, QuorumState::Outside, 2) && !is_change(1, counted, 1));
 }
+
+#[test]
+fn a_node_whose_disk_has_other_partitions_is_told_that_going_back_needs_an_empty_one() {
+    let model = member('a', 1, Some(8), QuorumState::Counted(1));
+    let needs_empty_disk = |policies, partitions, is_early| {
+        let own = SharedSettings::of(&member('b', policies, partitions, QuorumState::Outside));
+        remedy(own, &model, is_early).contains("an empty `data_dir`")
+    };
+    for is_early in [true, false] {
+        assert!(needs_empty_disk(1, Some(16), is_early));
+        assert!(!needs_empty_disk(2, Some(8), is_early) && !needs_empty_disk(1, None, is_early));
+    }
+}
