@@ -4,7 +4,7 @@
 # The pods wait for a Secret with the certificates and tokens. Create it first, here for the namespace `default`:
 #
 #   for pod in reknit-0 reknit-1 reknit-2; do
-#     reknit cert dev $pod --host reknit --host $pod.reknit-nodes --host $pod.reknit-nodes.default.svc
+#     reknit cert create $pod --host reknit --host $pod.reknit-nodes --host $pod.reknit-nodes.default.svc
 #   done
 #   reknit token operator --scopes admin >>tokens 2>operator.token
 #   kubectl create secret generic reknit-tls --from-file=tokens --from-file=certs/ca.pem $(printf -- '--from-file=%s ' certs/reknit-*)

@@ -9,7 +9,7 @@ port: 8080
 # seed_nodes: [10.0.0.1:8080, 10.0.0.2:8080, 10.0.0.3:8080]
 # tokens_file: /etc/reknit/tokens      # clients on other hosts need a token; `reknit token NAME` creates one
 
-# Certificates protect the tokens and the connections between nodes. `reknit cert dev node1 --host 10.0.0.1` creates them.
+# Certificates protect the tokens and the connections between nodes. `reknit cert create node1 --host 10.0.0.1` creates them.
 # tls_authority: /etc/reknit/ca.pem
 # tls_certificate: /etc/reknit/node1.pem
 # tls_key: /etc/reknit/node1-key.pem

@@ -86,7 +86,7 @@ pub enum CliCommand {
     Check(CheckArguments),
     /// Create a random secret for cluster_secret or cluster_secret_file
     Secret,
-    /// Create certificates
+    /// Create and renew certificates
     Cert {
         #[command(subcommand)]
         command: CertCommand,
@@ -347,19 +347,54 @@ pub struct TokenArguments {
 
 #[derive(Subcommand)]
 pub enum CertCommand {
-    /// Create a certificate authority and a certificate per node, for tests; in a directory that has one, add
-    /// nodes to it
+    /// Create a key and a certificate per node, and their authority unless the directory has one; replaces no file
+    Create {
+        /// Names of the nodes
+        #[arg(required = true, value_name = "NODE")]
+        nodes: Vec<String>,
+        #[command(flatten)]
+        files: CertFiles,
+        /// Days for which the certificates are valid
+        #[arg(long, default_value_t = CERTIFICATE_DAYS, value_parser = clap::value_parser!(u32).range(1..=CERTIFICATE_DAYS_MAX))]
+        days: u32,
+    },
+    /// Replace the keys and certificates of nodes; they keep their hosts
+    Renew {
+        /// Names of the nodes
+        #[arg(required_unless_present = "authority", value_name = "NODE")]
+        nodes: Vec<String>,
+        /// Extend the authority by ten years from now; the certificates that it has signed stay valid
+        #[arg(long)]
+        authority: bool,
+        #[command(flatten)]
+        files: CertFiles,
+        /// Days for which the certificates are valid
+        #[arg(long, default_value_t = CERTIFICATE_DAYS, value_parser = clap::value_parser!(u32).range(1..=CERTIFICATE_DAYS_MAX))]
+        days: u32,
+    },
+    /// Create certificates that last ten years, for a cluster in which nobody renews them
     Dev {
         /// Names of the nodes
         #[arg(required = true, value_name = "NODE")]
         nodes: Vec<String>,
-        /// Additional host name or address of the nodes; repeatable
-        #[arg(long = "host", value_name = "HOST")]
-        hosts: Vec<String>,
-        /// Directory for the files
-        #[arg(long, default_value = "certs", value_name = "DIRECTORY")]
-        out: PathBuf,
+        #[command(flatten)]
+        files: CertFiles,
     },
+}
+
+/// The default validity of a node's certificate. Some TLS clients refuse more than 825 days.
+const CERTIFICATE_DAYS: u32 = 730;
+const CERTIFICATE_DAYS_MAX: i64 = 36_500;
+
+/// The hosts and the place of certificates.
+#[derive(Args)]
+pub struct CertFiles {
+    /// Further host name or address of all named nodes, or with NODE=HOST of one; repeatable
+    #[arg(long = "host", value_name = "HOST", requires = "nodes")]
+    pub hosts: Vec<String>,
+    /// Directory for the files
+    #[arg(long, default_value = "certs", value_name = "DIRECTORY")]
+    pub out: PathBuf,
 }
 
 /// A change of the members.

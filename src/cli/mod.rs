@@ -2,7 +2,9 @@
 
 mod arguments;
 mod backup;
+mod authority;
 mod bench;
+mod certificate_names;
 mod certificates;
 mod check;
 mod conflicts;
@@ -44,7 +46,7 @@ use crate::api;
 use crate::client::{ClientError, HttpClient};
 pub use crate::model::release::name_commit;
 use crate::text;
-use arguments::{Arguments, CertCommand, CliCommand, TokenArguments};
+use arguments::{Arguments, CliCommand, TokenArguments};
 use failure::CliFailure;
 use options::OutputFormat;
 use session::ClientSession;
@@ -104,9 +106,7 @@ fn run(arguments: &Arguments) -> Result<(), CliFailure> {
             println!("{}", api::random_text(crate::server::rng()));
             Ok(())
         }
-        CliCommand::Cert { command: CertCommand::Dev { nodes, hosts, out } } => {
-            certificates::write_dev(out, nodes, hosts)
-        }
+        CliCommand::Cert { command } => certificates::run(command),
         CliCommand::Completions { shell } => {
             let mut script = Vec::new();
             clap_complete::generate(*shell, &mut Arguments::command(), "reknit", &mut script);

@@ -45,7 +45,7 @@ impl CertificateLife {
 }
 
 /// The time at which a certificate expires. `None` if it is malformed.
-pub(super) fn expiry(certificate: &CertificateDer<'_>) -> Option<WallTime> {
+pub(crate) fn expiry(certificate: &CertificateDer<'_>) -> Option<WallTime> {
     life(certificate).map(|life| life.end)
 }
 

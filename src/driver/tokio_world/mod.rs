@@ -8,7 +8,7 @@ pub(crate) mod conversion;
 pub mod authentication;
 mod dialect;
 pub(crate) mod certificate_defects;
-mod expiry;
+pub(crate) mod expiry;
 mod kernel_clock;
 mod pulse;
 mod revoked;
