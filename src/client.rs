@@ -5,6 +5,7 @@
 
 mod collections;
 mod increment;
+mod lookup;
 mod token_route;
 
 use std::io::{self, Read};
@@ -15,8 +16,10 @@ use reknit_actor::parts::transport::tls::crypto_provider;
 use serde::Deserialize;
 use ureq::http::{Response, header};
 use ureq::tls::{Certificate, PemItem, RootCerts, TlsConfig, TlsProvider, parse_pem};
+use ureq::unversioned::transport::DefaultConnector;
 use ureq::{Agent, Body, SendBody};
 
+use self::lookup::{LOOKUP_MAX, RememberingResolver};
 use crate::model::{Amount, Key};
 
 /// Size of the buffers for requests and responses.
@@ -205,6 +208,7 @@ impl HttpClient {
         }
         let mut config = Agent::config_builder()
             .http_status_as_error(false)
+            .timeout_resolve(Some(LOOKUP_MAX))
             .timeout_connect(Some(CONNECT_TIMEOUT.min(timeout)))
             .timeout_global(Some(timeout))
             // Several threads can share the client. Each of them needs a connection of its own.
@@ -225,7 +229,11 @@ impl HttpClient {
         }
         Ok(HttpClient {
             endpoints,
-            agent: config.build().new_agent(),
+            agent: Agent::with_parts(
+                config.build(),
+                DefaultConnector::default(),
+                <RememberingResolver>::default(),
+            ),
             authorization: token.filter(|token| !token.is_empty()).map(|token| format!("Bearer {token}")),
             has_insecure_tokens: false,
             trust: EndpointTrust::Named,
@@ -552,7 +560,12 @@ fn failure_text(endpoint: &str, error: &ureq::Error) -> String {
         ureq::Error::Io(error) if error.kind() == ConnectionRefused => {
             format!("{endpoint} refused the connection; is a node running there? `reknit serve` starts one")
         }
-        ureq::Error::HostNotFound => format!("{endpoint}: there is no host of this name"),
+        ureq::Error::HostNotFound => {
+            format!("{endpoint}: there is no host of this name, or no name server answers")
+        }
+        ureq::Error::Timeout(ureq::Timeout::Resolve) => {
+            format!("{endpoint}: the look-up of its name took too long; check the name servers of this host")
+        }
         ureq::Error::Timeout(timeout) => format!("{endpoint} did not answer in time ({timeout})"),
         ureq::Error::Io(error) if is_secure && error.kind() == InvalidData => {
             format!("{endpoint}: {error}; does this port use TLS, with a certificate of this authority?")

@@ -9,9 +9,10 @@ use std::net::{IpAddr, ToSocketAddrs};
 use ureq::Agent;
 use ureq::config::Config;
 use ureq::http::Uri;
-use ureq::unversioned::resolver::{DefaultResolver, ResolvedSocketAddrs, Resolver};
+use ureq::unversioned::resolver::{ResolvedSocketAddrs, Resolver};
 use ureq::unversioned::transport::{DefaultConnector, NextTimeout};
 
+use super::lookup::RememberingResolver;
 use super::{ClientError, EndpointTrust, HttpClient, ProblemResponse};
 use crate::api::{Code, PROOF_PATH, random_text};
 use crate::driver::tokio_world::tls::NODE_DOMAIN;
@@ -34,7 +35,8 @@ impl HttpClient {
         let direct = self.at(address)?;
         if direct.endpoints[0].starts_with("https:") {
             let invalid = |_| ClientError::Endpoint(address.to_owned());
-            let resolver = FixedAddress(direct.endpoints[0].parse().map_err(invalid)?);
+            let resolver =
+                FixedAddress(direct.endpoints[0].parse().map_err(invalid)?, RememberingResolver::default());
             let agent = Agent::with_parts(self.agent.config().clone(), DefaultConnector::default(), resolver);
             let named = self.at(&format!("https://{member}.{NODE_DOMAIN}"))?;
             return Ok(HttpClient { agent, trust: EndpointTrust::Certificate(address.to_owned()), ..named });
@@ -101,7 +103,7 @@ pub(super) fn is_exposed(endpoint: &str) -> bool {
 
 /// Connects to one URL, whichever name the certificate must have.
 #[derive(Debug)]
-struct FixedAddress(Uri);
+struct FixedAddress(Uri, RememberingResolver);
 
 impl Resolver for FixedAddress {
     fn resolve(
@@ -110,6 +112,6 @@ impl Resolver for FixedAddress {
         config: &Config,
         timeout: NextTimeout,
     ) -> Result<ResolvedSocketAddrs, ureq::Error> {
-        DefaultResolver::default().resolve(&self.0, config, timeout)
+        self.1.resolve(&self.0, config, timeout)
     }
 }
