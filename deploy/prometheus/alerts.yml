@@ -108,7 +108,19 @@ groups:
           summary: "1 % of the requests to {{ $labels.instance }} take longer than a second."
       - alert: ReknitPeersRefused
         expr: >
-          increase(reknit_node_events_total{event=~"peer_refused_(wrong_secret|wrong_cluster|peers_need_secret|peers_need_certificate|id_taken|address_taken|protocol_version)"}[15m]) > 0
+          increase(reknit_node_events_total{event=~"peer_refused_(wrong_secret|wrong_cluster|peers_need_secret|peers_need_certificate|peers_need_tls|unknown_authority|certificate_.+|id_taken|address_taken|protocol_version)"}[15m]) > 0
         labels: { severity: ticket }
         annotations:
           summary: "{{ $labels.instance }} refuses a peer ({{ $labels.event }}). Their configurations do not match."
+      - alert: ReknitConnectionRefused
+        expr: max by (job, instance, member, cause) (reknit_peer_refused{cause!="other-node"}) > 0
+        for: 2m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.member }} runs, but has no connection with {{ $labels.instance }} ({{ $labels.cause }}). `reknit status` there has the remedy."
+      - alert: ReknitNameUnresolved
+        expr: max by (job, instance, member) (reknit_problems{kind="name-unresolved"}) > 0
+        for: 5m
+        labels: { severity: ticket }
+        annotations:
+          summary: "{{ $labels.instance }} cannot look up the host name of {{ $labels.member }}. Check its name servers."

@@ -3,6 +3,22 @@ evaluation_interval: 1m
 tests:
   - interval: 1m
     input_series:
+      - { series: 'reknit_peer_refused{job="reknit", instance="hub:8080", member="north", cause="unknown-authority"}', values: "1x10" }
+      - { series: 'reknit_peer_refused{job="reknit", instance="hub:8080", member="hub", cause="wrong-secret"}', values: "0x10" }
+      - { series: 'reknit_problems{job="reknit", instance="hub:8080", member="south", kind="name-unresolved"}', values: "1x10" }
+    alert_rule_test:
+      - eval_time: 6m
+        alertname: ReknitConnectionRefused
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, instance: "hub:8080", member: north, cause: unknown-authority }
+            exp_annotations: { summary: "north runs, but has no connection with hub:8080 (unknown-authority). `reknit status` there has the remedy." }
+      - eval_time: 6m
+        alertname: ReknitNameUnresolved
+        exp_alerts:
+          - exp_labels: { severity: ticket, job: reknit, instance: "hub:8080", member: south }
+            exp_annotations: { summary: "hub:8080 cannot look up the host name of south. Check its name servers." }
+  - interval: 1m
+    input_series:
       - { series: 'up{job="reknit", instance="node1:8080"}', values: "1 1 0 0 0 0" }
       - { series: 'reknit_member_down{job="reknit", instance="node1:8080", member="shop"}', values: "0x2 1x20" }
       - { series: 'reknit_member_down{job="reknit", instance="node2:8080", member="shop"}', values: "0x2 1x20" }

@@ -17,7 +17,7 @@ use super::sync::SyncReportDocument;
 use super::troubles::CertificateExpiry;
 use super::usage::Usage;
 use super::verdict::{HealthLevel, Surroundings, UnreachableSeed, Verdict, judge};
-use crate::model::{Member, MemberView, Mode, NodeId, Stamp, Status};
+use crate::model::{Member, MemberView, Mode, NodeId, Stamp, Status, Trouble};
 use crate::store::PROTOCOL_VERSION;
 
 /// Maximum time that a probe waits for the node. `/livez` succeeds after this time, too, because a node with a slow
@@ -81,6 +81,8 @@ impl Examination {
             for (role, end) in state.peers.iter().flat_map(|peers| peers.expiries(member)) {
                 certificates.push(CertificateExpiry { member: member.id.clone(), role, end });
             }
+            let kind = state.peers.as_ref().and_then(|peers| peers.trouble(member));
+            status.troubles.extend(kind.map(|kind| Trouble { member: member.id.clone(), kind }));
         }
         let now = state.store.now();
         status.troubles.extend(certificates.iter().filter_map(|certificate| certificate.trouble(now)));

@@ -50,6 +50,7 @@ mod peer;
 mod placed_tests;
 pub(crate) mod problem;
 mod read;
+mod refusal_metrics;
 mod restore;
 mod restore_collections;
 mod restore_lost;

@@ -19,6 +19,7 @@ use tokio::time::timeout;
 use super::health::{Examination, PROBE_TIMEOUT, surroundings};
 use super::lines::accepts;
 use super::problem::Problem;
+use super::refusal_metrics::refusal_registry;
 use super::state::{ApiState, unexpected};
 use super::troubles::{TROUBLE_NAMES, trouble_name};
 use super::usage::Usage;
@@ -87,11 +88,13 @@ pub async fn metrics(State(state): State<Arc<ApiState>>, headers: HeaderMap) -> 
     };
     let node = timeout(PROBE_TIMEOUT, node).await.ok().and_then(Result::ok);
     let usage = state.blocking(|state| Ok(Usage::read(state))).await.unwrap_or_default();
+    let refusals = refusal_registry(&state, node.as_ref().map(|(found, ..)| found));
     let mut text = String::new();
     encode_registry(&mut text, &state.metrics.registry)
         .and_then(|()| encode_registry(&mut text, &usage_registry(usage, state.started)))
         .and_then(|()| encode_registry(&mut text, &redis_registry(&state)))
         .and_then(|()| encode_registry(&mut text, &node_registry(node)))
+        .and_then(|()| encode_registry(&mut text, &refusals))
         .and_then(|()| encode_eof(&mut text))
         .expect("writing to a string does not fail");
     if accepts(&headers, "application/openmetrics-text") {

@@ -36,6 +36,8 @@ names! {
     OtherLevel "level-differs",
     ExpiringCertificate "certificate-expiring",
     ExpiredCertificate "certificate-expired",
+    Refused "connection-refused",
+    UnresolvedName "name-unresolved",
     FormerMember "backup-member-unmet",
     UnmetCluster "cluster-unmet",
     WaitingRules "rules-wait",
@@ -113,6 +115,8 @@ pub(super) fn trouble_text(
         TroubleKind::OtherMajorityPrefixes => format!(
             "{id} has other `majority_prefixes` than this node; a lock below them can have two holders until all nodes have the same"
         ),
+        TroubleKind::Refused(refusal) => refusal.text(&format!("this node ({})", me.id), id.as_str()),
+        TroubleKind::UnresolvedName => unresolved_text(id, members),
         TroubleKind::FormerMember => format!(
             "this node was restored from a backup, and has not met its member {id} or that cluster since; until then it frees no \
              deleted or expired data, and keeps its cluster level; if it is a separate cluster, run `reknit members remove {id}`"
@@ -153,6 +157,15 @@ fn repaired_disk_text(who: &str, count: u8) -> String {
     format!(
         "{who} has repaired its damaged store{times}, so its disk may be failing; check or replace the disk, and then delete \
          `reknit.redb.damaged-{count}` in its `data_dir`"
+    )
+}
+
+fn unresolved_text(id: &NodeId, members: &[MemberView]) -> String {
+    let view = members.iter().find(|view| view.member.id == *id);
+    let address = view.map_or("", |view| view.member.address.as_str());
+    format!(
+        "this node cannot look up the name in the address {address} of {id}; check the name servers of this host, and \
+         that they have this name"
     )
 }
 

@@ -8,8 +8,8 @@ use serde::Serialize;
 
 use super::troubles::{span_text, trouble_text};
 use crate::model::{
-    Address, CertificateRole, Member, MemberState, MemberView, Mode, NodeId, PeerStatus, Status, Trouble,
-    TroubleKind, WallTime,
+    Address, CertificateRole, Member, MemberState, MemberView, Mode, NodeId, PeerStatus, RefusalReason,
+    Status, Trouble, TroubleKind, WallTime,
 };
 
 /// Time for which two members may differ before that needs attention. Normally, members exchange writes much faster.
@@ -76,7 +76,10 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
     for MemberView { member, last_seen } in members.iter().filter(|view| view.member.id != status.me.id) {
         found.member(status, member, now.0.saturating_sub(last_seen.0));
     }
-    if members.iter().any(|view| view.member.state == MemberState::Down) {
+    if members
+        .iter()
+        .any(|view| view.member.state == MemberState::Down && !is_refusing(status, &view.member.id))
+    {
         found.note(HealthLevel::Degraded, HELD_BACK.to_owned());
     }
     found.data(status);
@@ -142,8 +145,29 @@ fn is_locked_out(status: &Status, id: &NodeId) -> bool {
             [id, &status.me.id].contains(&&trouble.member)
         }
         TroubleKind::OtherLevel(_) => trouble.member == *id,
+        // The member of the refusal may be the hub that relays to all others.
+        TroubleKind::Refused(_) => status.alive_count == 1 && is_refusing(status, &trouble.member),
         _ => false,
     })
+}
+
+/// Whether a member answers or calls, and one of the two nodes refuses the other. That trouble says all about its absence.
+fn is_refusing(status: &Status, id: &NodeId) -> bool {
+    let mut own = status.troubles.iter().filter(|trouble| trouble.member == *id);
+    own.any(
+        |trouble| matches!(trouble.kind, TroubleKind::Refused(it) if it.reason != RefusalReason::OtherNode),
+    )
+}
+
+/// The beginning of the remedy for a member that is down, if the cause may lie at this node.
+fn doubt_text(status: &Status, id: &NodeId) -> &'static str {
+    if status.troubles.contains(&Trouble { member: id.clone(), kind: TroubleKind::UnresolvedName }) {
+        "it may be running, so check the look-up of its name first; otherwise "
+    } else if status.alive_count == 1 && status.member_count > 2 {
+        "this node reaches no member, so check its own link and its hub first; otherwise "
+    } else {
+        ""
+    }
 }
 
 /// The state of replication with the members that are alive. The worst one counts.
@@ -205,6 +229,7 @@ impl Findings {
         let id = &member.id;
         match member.state {
             MemberState::Left | MemberState::Forgotten => return,
+            MemberState::Suspect | MemberState::Down if is_refusing(status, id) => return,
             MemberState::Suspect => return self.note(HealthLevel::Degraded, format!("{id} does not answer")),
             MemberState::Down => {
                 let span = match silent_millis {
@@ -218,12 +243,7 @@ impl Findings {
                     );
                     return self.note(HealthLevel::Degraded, text);
                 }
-                let doubt = match status.alive_count == 1 && status.member_count > 2 {
-                    true => {
-                        "this node reaches no member, so check its own link and its hub first; otherwise "
-                    }
-                    false => "",
-                };
+                let doubt = doubt_text(status, id);
                 let text = format!(
                     "{id} has been down{span}; {doubt}start it again, or run `reknit members remove {id}` if it will not return"
                 );

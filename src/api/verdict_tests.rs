@@ -236,3 +236,20 @@ fn a_certificate_needs_attention_from_two_weeks_before_its_end() {
     let names = [6 * DAY - 1, 6 * DAY, 20 * DAY, 20 * DAY + 1].map(name);
     assert_eq!(names, ["", "certificate-expiring", "certificate-expiring", "certificate-expired"]);
 }
+
+#[test]
+fn a_member_that_refuses_is_not_called_down_and_one_without_a_name_may_be_running() {
+    use crate::model::RefusingEnd::{Peer, ThisNode};
+    use MemberState::{Down, Suspect};
+
+    let refused = |reason: RefusalReason, by| TroubleKind::Refused(reason.by(by));
+    let hub = Trouble { member: NodeId::new("b").unwrap(), kind: refused(RefusalReason::NeedsTls, Peer) };
+    let texts = [
+        about("c", refused(RefusalReason::WrongSecret, Peer), Down),
+        about("c", refused(RefusalReason::UnknownAuthority, ThisNode), Suspect),
+        about("c", refused(RefusalReason::OtherNode, ThisNode), Down),
+        about("c", TroubleKind::UnresolvedName, Down),
+        verdict([(Down, 0); 2], |status| status.troubles.push(hub)),
+    ];
+    expect![[r#""#]].assert_eq(&texts.concat());
+}

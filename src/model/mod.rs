@@ -34,6 +34,7 @@ mod majority_prefixes;
 pub mod policy;
 pub mod procedure;
 pub(crate) mod ranking;
+mod refused_connection;
 #[cfg(feature = "server")]
 pub(crate) mod release;
 pub mod request;
@@ -73,6 +74,8 @@ pub use member_placement::{Labels, MemberPlacement, ReplicaState};
 pub use placement::{Candidate, PartitionId, Placement, PlacementError, PlacementRule};
 pub use policy::{Policies, Policy, Strategy};
 pub use range_digest::{Fingerprint, RangeDigest};
+pub(crate) use refused_connection::RefusingEnd;
+pub use refused_connection::{RefusalReason, RefusedConnection};
 pub use request::{
     Ack, Condition, CursorId, Decision, Imported, KeyRecord, Lifetime, PartitionChanges, PartitionView,
     RecordQuery, Refusal, Reply, Request, RequestId, Token, UnservedPartition,

@@ -3,6 +3,7 @@
 use serde::{Deserialize, Serialize};
 
 use super::member::{NodeId, ProtocolRange};
+use super::refused_connection::RefusedConnection;
 use super::time::WallTime;
 
 /// A lasting bad state of one member, which may be this node.
@@ -42,6 +43,10 @@ pub enum TroubleKind {
     ExpiringCertificate(CertificateRole, WallTime),
     /// A certificate of the member has expired, at this time.
     ExpiredCertificate(CertificateRole, WallTime),
+    /// The member and this node get no connection, because one refuses the other.
+    Refused(RefusedConnection),
+    /// This node cannot look up the host name in the address of the member.
+    UnresolvedName,
     /// It was a member when the backup of this node was taken, and this node has not met that cluster since its restore.
     FormerMember,
     /// This node keeps its former policies and placement rules, until all members have those of its configuration.

@@ -87,18 +87,10 @@ impl NodeProcess {
         let clock = SystemClock::start();
         let reader = SharedReader::default();
         let notifier = DurableNotifier::default();
-        let (peers, network) = Peers::start(PeersSettings {
-            id: config.node_id.clone(),
-            address: config.advertise_address.clone(),
-            secrets,
-            cluster: cluster.clone(),
-            notifier: notifier.clone(),
-            insecure_peers: config.insecure_peers,
-            has_tokens: config.tokens_file.is_some(),
-            compression: config.peer_compression,
-            tls: tls.clone(),
-            rng: rng(),
-        });
+        let (peers, network) =
+            Peers::start(peers_settings(config, secrets, tls.clone(), &cluster, &notifier));
+        let stop = CancellationToken::new();
+        peers.keep_addresses_in(&config.data_dir, stop.clone());
         show_members(&peers, reader.clone());
         let (mailbox, envelopes) = mailbox();
         let storage_metrics = StorageMetrics::default();
@@ -116,7 +108,6 @@ impl NodeProcess {
         };
         let (running, of_run) = parts.start(config, notifier.clone())?;
         let config = &of_run;
-        let stop = CancellationToken::new();
         let metrics = ConnectionMetrics::default();
         let app = App {
             mailbox,
@@ -145,7 +136,13 @@ impl NodeProcess {
             let serving = redis::accept_clients(listener, service, tls.clone(), clients, stop.clone());
             after_first_contact(store.clone(), stop.clone(), serving)
         });
-        let options = ServeOptions { limits, tls: tls.clone(), metrics, shutdown: stop.clone() };
+        let options = ServeOptions {
+            limits,
+            tls: tls.clone(),
+            peers: Some(peers.clone()),
+            metrics,
+            shutdown: stop.clone(),
+        };
         let serving = tokio::spawn(async {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
         });
@@ -246,6 +243,27 @@ fn show_members(peers: &Peers, reader: SharedReader) {
         let table = reader.read(|disk| rows::members(disk)).ok()?;
         Some(table.into_iter().map(|row| row.member).collect())
     });
+}
+
+fn peers_settings(
+    config: &Config,
+    secrets: Vec<Vec<u8>>,
+    tls: Option<Tls>,
+    cluster: &ClusterIdentity,
+    notifier: &DurableNotifier,
+) -> PeersSettings {
+    PeersSettings {
+        id: config.node_id.clone(),
+        address: config.advertise_address.clone(),
+        secrets,
+        cluster: cluster.clone(),
+        notifier: notifier.clone(),
+        insecure_peers: config.insecure_peers,
+        has_tokens: config.tokens_file.is_some(),
+        compression: config.peer_compression,
+        tls,
+        rng: rng(),
+    }
 }
 
 /// The state of the API, with the tasks that it needs beside requests.

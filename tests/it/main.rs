@@ -26,6 +26,7 @@ mod redis;
 mod redis_clusters;
 mod redis_import;
 mod redis_types;
+mod refusals;
 mod releases;
 mod rules;
 #[path = "../../examples/seed_conflict.rs"]

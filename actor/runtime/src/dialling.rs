@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use crate::{Address, NodeId};
 
-/// Maximum time for the name lookup and TCP's own handshake.
+/// Maximum time for TCP's own handshake. The look-up of a name comes before, and has its own limit.
 pub const CONNECT_MAX: Duration = Duration::from_secs(5);
 /// The first wait after a failed attempt.
 pub const BACKOFF_MIN: Duration = Duration::from_millis(250);

@@ -27,7 +27,7 @@ use snow::HandshakeState;
 
 use super::cluster_identity::{ClusterCredentials, ClusterIdentity, Comparison};
 use crate::model::release::Release;
-use crate::model::{Address, NodeId};
+use crate::model::{Address, NodeId, RefusalReason};
 use crate::protocol::identity::Caller;
 use crate::protocol::wire::codec::PROTOCOL_VERSION;
 
@@ -86,14 +86,25 @@ pub struct RefusedPeer {
 }
 
 impl RefusedPeer {
+    pub(super) fn new(why: RefusalReason, reason: impl Into<String>) -> RefusedPeer {
+        RefusedPeer { why, reason: reason.into(), challenge: None }
+    }
+
     /// The HTTP status: 400, 401, 403, 409, 426 or 503.
     pub fn status(&self) -> StatusCode {
         match self.why {
             RefusalReason::NoUpgrade | RefusalReason::Version => StatusCode::UPGRADE_REQUIRED,
-            RefusalReason::Malformed => StatusCode::BAD_REQUEST,
-            RefusalReason::NeedsSecret | RefusalReason::NeedsCertificate | RefusalReason::Revoked => {
-                StatusCode::FORBIDDEN
+            RefusalReason::Malformed | RefusalReason::UnexpectedAnswer | RefusalReason::OtherNode => {
+                StatusCode::BAD_REQUEST
             }
+            RefusalReason::NeedsSecret
+            | RefusalReason::NeedsCertificate
+            | RefusalReason::Revoked
+            | RefusalReason::NeedsTls
+            | RefusalReason::UnknownAuthority
+            | RefusalReason::CertificateDates
+            | RefusalReason::CertificateHost
+            | RefusalReason::CertificateInvalid => StatusCode::FORBIDDEN,
             RefusalReason::Challenged | RefusalReason::WrongSecret => StatusCode::UNAUTHORIZED,
             RefusalReason::Own
             | RefusalReason::IdTaken
@@ -127,94 +138,29 @@ impl RefusedPeer {
     }
 }
 
-/// The reason for refusing a connection.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub enum RefusalReason {
-    /// The request has no `Upgrade` header for this protocol.
-    NoUpgrade,
-    /// Headers are missing or invalid.
-    Malformed,
-    /// The request answers no valid challenge. The response contains a new one.
-    Challenged,
-    /// The peer uses another protocol version.
-    Version,
-    /// This node has no secret, and the peer is on another host.
-    NeedsSecret,
-    /// The peer has shown no certificate for its node id.
-    NeedsCertificate,
-    /// An operator has revoked the peer's certificate.
-    Revoked,
-    /// The peer has another secret, or none.
-    WrongSecret,
-    /// The peer belongs to another cluster.
-    WrongCluster,
-    /// This node has not reached its seed nodes yet.
-    NotJoined,
-    /// The peer is this node itself.
-    Own,
-    /// The peer has the same node id as this node.
-    IdTaken,
-    /// Another connected node, or this one, has the peer's address.
-    AddressTaken,
-    /// There are too many connections, or this node is stopping.
-    Busy,
-}
-
-impl RefusalReason {
-    fn of_code(code: &str) -> Option<RefusalReason> {
-        use RefusalReason::*;
-        let plain = [NoUpgrade, Malformed, Challenged, Version, NeedsSecret, NeedsCertificate, WrongSecret];
-        let all =
-            plain.into_iter().chain([WrongCluster, NotJoined, Own, IdTaken, AddressTaken, Busy, Revoked]);
-        all.into_iter().find(|why| why.code() == code)
-    }
-
-    /// A stable code for programs.
-    pub fn code(self) -> &'static str {
-        match self {
-            RefusalReason::NoUpgrade => "upgrade-required",
-            RefusalReason::Malformed => "malformed-handshake",
-            RefusalReason::Challenged => "challenge",
-            RefusalReason::Version => "protocol-version",
-            RefusalReason::NeedsSecret => "peers-need-secret",
-            RefusalReason::NeedsCertificate => "peers-need-certificate",
-            RefusalReason::Revoked => "certificate-revoked",
-            RefusalReason::WrongSecret => "wrong-secret",
-            RefusalReason::WrongCluster => "wrong-cluster",
-            RefusalReason::NotJoined => "not-joined",
-            RefusalReason::Own => "self",
-            RefusalReason::IdTaken => "id-taken",
-            RefusalReason::AddressTaken => "address-taken",
-            RefusalReason::Busy => "peers-busy",
-        }
-    }
-
-    /// Whether the refusal is reported to operators. The others are a normal part of the handshake or of joining.
-    pub fn is_notable(self) -> bool {
-        !matches!(self, RefusalReason::Challenged | RefusalReason::NotJoined | RefusalReason::Own)
-    }
-
-    /// The counter for this reason.
-    pub fn count(self) -> PeerCounter {
-        match self {
-            RefusalReason::Challenged => PeerCounter::Challenged,
-            RefusalReason::NoUpgrade | RefusalReason::Malformed => PeerCounter::RefusedMalformed,
-            RefusalReason::Version => PeerCounter::RefusedVersion,
-            RefusalReason::NeedsSecret => PeerCounter::RefusedNeedsSecret,
-            RefusalReason::NeedsCertificate | RefusalReason::Revoked => PeerCounter::RefusedCertificate,
-            RefusalReason::WrongSecret => PeerCounter::RefusedSecret,
-            RefusalReason::WrongCluster => PeerCounter::RefusedCluster,
-            RefusalReason::NotJoined => PeerCounter::RefusedNotJoined,
-            RefusalReason::Own => PeerCounter::RefusedSelf,
-            RefusalReason::IdTaken => PeerCounter::RefusedId,
-            RefusalReason::AddressTaken => PeerCounter::RefusedAddress,
-            RefusalReason::Busy => PeerCounter::RefusedBusy,
-        }
-    }
-
-    /// Creates a refusal with this reason.
-    pub fn refuse(self, reason: impl Into<String>) -> RefusedPeer {
-        RefusedPeer { why: self, reason: reason.into(), challenge: None }
+/// The counter of the calls that were refused for a reason.
+pub(super) fn refusal_counter(reason: RefusalReason) -> PeerCounter {
+    match reason {
+        RefusalReason::Challenged => PeerCounter::Challenged,
+        RefusalReason::NoUpgrade
+        | RefusalReason::Malformed
+        | RefusalReason::UnexpectedAnswer
+        | RefusalReason::OtherNode => PeerCounter::RefusedMalformed,
+        RefusalReason::Version => PeerCounter::RefusedVersion,
+        RefusalReason::NeedsSecret => PeerCounter::RefusedNeedsSecret,
+        RefusalReason::NeedsCertificate | RefusalReason::Revoked => PeerCounter::RefusedCertificate,
+        RefusalReason::NeedsTls => PeerCounter::RefusedPlain,
+        RefusalReason::UnknownAuthority => PeerCounter::RefusedAuthority,
+        RefusalReason::CertificateDates => PeerCounter::RefusedDates,
+        RefusalReason::CertificateHost => PeerCounter::RefusedHost,
+        RefusalReason::CertificateInvalid => PeerCounter::RefusedUnfit,
+        RefusalReason::WrongSecret => PeerCounter::RefusedSecret,
+        RefusalReason::WrongCluster => PeerCounter::RefusedCluster,
+        RefusalReason::NotJoined => PeerCounter::RefusedNotJoined,
+        RefusalReason::Own => PeerCounter::RefusedSelf,
+        RefusalReason::IdTaken => PeerCounter::RefusedId,
+        RefusalReason::AddressTaken => PeerCounter::RefusedAddress,
+        RefusalReason::Busy => PeerCounter::RefusedBusy,
     }
 }
 
@@ -297,14 +243,14 @@ impl Me {
         if self.needs_secret {
             let reason = "a node with tokens_file accepts peers only with a cluster secret or certificates; set \
                           cluster_secret on every node, or insecure_peers";
-            return Err(RefusalReason::NeedsSecret.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::NeedsSecret, reason));
         }
         if self.talks_to_other_hosts || ip.is_some_and(|ip| ip.to_canonical().is_loopback()) {
             return Ok(());
         }
         let reason = "a node without a cluster secret accepts only peers on its own host; set cluster_secret \
                       on every node, or insecure_peers";
-        Err(RefusalReason::NeedsSecret.refuse(reason))
+        Err(RefusedPeer::new(RefusalReason::NeedsSecret, reason))
     }
 
     /// Checks the id, the address and the cluster of a peer. `cluster` is the identity that this node has shown.
@@ -327,22 +273,25 @@ impl Me {
         comparison: Comparison,
     ) -> Result<Comparison, RefusedPeer> {
         if peer.instance == self.instance {
-            return Err(RefusalReason::Own.refuse(format!("the connection leads back to {} itself", self.id)));
+            return Err(RefusedPeer::new(
+                RefusalReason::Own,
+                format!("the connection leads back to {} itself", self.id),
+            ));
         }
         if comparison == Comparison::Different {
             let reason = format!(
                 "node {} belongs to cluster {}, and node {} at {} to cluster {}",
                 peer.id, peer.cluster.id, self.id, self.address, cluster.id
             );
-            return Err(RefusalReason::WrongCluster.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::WrongCluster, reason));
         }
         if peer.id == self.id {
             let reason = format!("node id {} is taken by the node at {}", self.id, self.address);
-            return Err(RefusalReason::IdTaken.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::IdTaken, reason));
         }
         if comparison == Comparison::NotJoined {
             let reason = format!("node {} has not reached its seed nodes yet", self.id);
-            return Err(RefusalReason::NotJoined.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::NotJoined, reason));
         }
         Ok(comparison)
     }
@@ -364,8 +313,10 @@ impl Me {
         let Some(challenge) = challenge.filter(|challenge| self.challenger.check(challenge, remote, now))
         else {
             let challenge = Some((self.challenger.create(remote, now), self.id.clone()));
-            let refused =
-                RefusalReason::Challenged.refuse("repeat the request with an answer to the challenge");
+            let refused = RefusedPeer::new(
+                RefusalReason::Challenged,
+                "repeat the request with an answer to the challenge",
+            );
             return Err(RefusedPeer { challenge, ..refused });
         };
         let message = read_message(headers)?;
@@ -380,7 +331,7 @@ impl Me {
                 self.admit(mine.cluster(), &peer, mine.answer(&caller, Duration::from_secs(now)))?;
             return Ok(Accepted { peer, comparison, release: read_release(&payload), noise, key });
         }
-        Err(RefusalReason::WrongSecret.refuse("the cluster secrets differ"))
+        Err(RefusedPeer::new(RefusalReason::WrongSecret, "the cluster secrets differ"))
     }
 
     /// Answers a challenge. Returns the headers of the second request.
@@ -419,8 +370,9 @@ impl Dialing {
     pub fn finish(mut self, me: &Me, headers: &HeaderMap) -> Result<Connected, RefusedPeer> {
         let message = read_message(headers)?;
         let payload = read_payload(&mut self.noise, &message);
-        let payload = payload
-            .ok_or_else(|| RefusalReason::WrongSecret.refuse("the peer does not know the cluster secret"))?;
+        let payload = payload.ok_or_else(|| {
+            RefusedPeer::new(RefusalReason::WrongSecret, "the peer does not know the cluster secret")
+        })?;
         let peer = read_hello(&payload)?;
         let comparison = me.check_peer(&self.mine.cluster, &peer, true)?;
         Ok(Connected {
@@ -436,14 +388,16 @@ fn check_upgrade(method: &Method, headers: &HeaderMap) -> Result<(), RefusedPeer
     let token = headers.get(UPGRADE).and_then(|token| token.to_str().ok()).unwrap_or_default();
     let (name, version) = token.split_once('/').unwrap_or((token, ""));
     if method != Method::GET || !name.eq_ignore_ascii_case("reknit") {
-        return Err(RefusalReason::NoUpgrade
-            .refuse(format!("{PATH} is for peers: GET with Upgrade: {UPGRADE_TOKEN}")));
+        return Err(RefusedPeer::new(
+            RefusalReason::NoUpgrade,
+            format!("{PATH} is for peers: GET with Upgrade: {UPGRADE_TOKEN}"),
+        ));
     }
     if version.parse() != Ok(PROTOCOL_VERSION) {
         let reason = format!(
             "this node speaks protocol version {PROTOCOL_VERSION}, and the peer asked for another one"
         );
-        return Err(RefusalReason::Version.refuse(reason));
+        return Err(RefusedPeer::new(RefusalReason::Version, reason));
     }
     Ok(())
 }
@@ -461,7 +415,18 @@ pub fn challenge(headers: &HeaderMap) -> Option<&HeaderValue> {
     headers.get(CHALLENGE)
 }
 
-/// The name that a server gives with its challenge. It is not authenticated.
+/// Adds the name of the dialling node to a request, so that the other node can name it in a refusal.
+pub(super) fn name_caller(headers: &mut HeaderMap, me: &NodeId) {
+    headers.extend(HeaderValue::from_str(me.as_str()).map(|name| (NODE, name)));
+}
+
+/// The reason, if a request only tells that the dialling node refuses the certificate of this one after TLS has accepted it.
+pub(super) fn refuses_certificate(headers: &HeaderMap) -> Option<RefusalReason> {
+    let code = headers.get(REFUSED)?;
+    [RefusalReason::NeedsCertificate, RefusalReason::Revoked].into_iter().find(|reason| code == reason.code())
+}
+
+/// The name that a server gives with its challenge, or a caller with its request. It is not authenticated.
 pub(super) fn named_node(headers: &HeaderMap) -> Option<NodeId> {
     NodeId::new(headers.get(NODE)?.to_str().ok()?).ok()
 }
@@ -489,7 +454,7 @@ fn read_message(headers: &HeaderMap) -> Result<Vec<u8>, RefusedPeer> {
     let message = headers.get(HANDSHAKE).and_then(|text| URL_SAFE_NO_PAD.decode(text).ok());
     let message = message.filter(|message| message.len() <= HANDSHAKE_BYTES_MAX);
     message.ok_or_else(|| {
-        RefusalReason::Malformed.refuse(format!("the header {HANDSHAKE} is missing or invalid"))
+        RefusedPeer::new(RefusalReason::Malformed, format!("the header {HANDSHAKE} is missing or invalid"))
     })
 }
 
@@ -498,7 +463,8 @@ fn read_message(headers: &HeaderMap) -> Result<Vec<u8>, RefusedPeer> {
 /// # Errors
 /// It is malformed.
 pub fn read_hello(payload: &[u8]) -> Result<Hello, RefusedPeer> {
-    serde_json::from_slice(payload).map_err(|error| RefusalReason::Malformed.refuse(error.to_string()))
+    serde_json::from_slice(payload)
+        .map_err(|error| RefusedPeer::new(RefusalReason::Malformed, error.to_string()))
 }
 
 fn read_release(payload: &[u8]) -> Release {

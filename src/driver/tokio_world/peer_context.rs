@@ -1,9 +1,9 @@
 //! The state that all connections share: identity, counters, certificates and the [`Registry`].
 
 use std::collections::BTreeMap;
+use std::net::SocketAddr;
 use std::panic::AssertUnwindSafe;
 use std::sync::{Mutex, MutexGuard, OnceLock};
-use std::time::{Duration, Instant};
 
 use rand::{Rng, SeedableRng};
 use rand_chacha::ChaCha20Rng;
@@ -11,21 +11,23 @@ use reknit_actor::parts::transport::{Inbox, Pace, PeerCounter, ROUTES_MAX, Regis
 use tokio::sync::Notify;
 
 use super::SystemClock;
-use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusalReason, RefusedPeer};
+use super::authentication::{Challenger, ClusterKeys, Hello, Me, RefusedPeer, refusal_counter};
 use super::cluster_identity::{ClusterIdentity, Comparison};
 use super::dialect::StoreDialect;
 use super::expiry::{PeerExpiries, expiry};
+use super::refusals::{Refusals, RefusedCall};
 use super::revoked::ShownCertificate;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
 use crate::model::release::Release;
-use crate::model::{Address, Member, NodeId};
+use crate::model::{Address, Instant, Member, NodeId, RefusalReason, RefusedConnection};
 use crate::node::{Event, Level};
 use crate::protocol::identity::Belonging;
 use crate::protocol::identity::twins::KnownProcesses;
+use crate::text::printable;
 
-/// Minimum time between two reports of the same kind of refusal.
-const REPORT_INTERVAL: Duration = Duration::from_secs(600);
+/// Maximum number of characters with which the other node, or TLS, describes a refusal in the log.
+const DETAIL_CHARACTERS_MAX: usize = 400;
 
 /// Settings of the connections.
 #[derive(Clone, Debug)]
@@ -52,6 +54,15 @@ pub struct PeersSettings {
     pub rng: [u8; 32],
 }
 
+/// The node that has opened a refused connection.
+pub(super) struct Caller {
+    pub remote: Option<SocketAddr>,
+    /// The name that it has given.
+    pub claimed: Option<NodeId>,
+    /// See [`RefusedCall::is_twin`].
+    pub is_twin: bool,
+}
+
 /// Reads the records of the other members; `None` if the disk fails.
 type MemberLookup = dyn Fn() -> Option<Vec<Member>> + Send + Sync;
 
@@ -73,8 +84,7 @@ pub struct PeerContext {
     pub new_key: Notify,
     /// It only reads, so `Peers` may be used across `catch_unwind`.
     pub(super) members: AssertUnwindSafe<OnceLock<Box<MemberLookup>>>,
-    /// The last report of each kind of refusal, by direction and code.
-    reported: Mutex<BTreeMap<(&'static str, &'static str), Instant>>,
+    refusals: Mutex<Refusals>,
 }
 
 impl std::fmt::Debug for PeerContext {
@@ -113,7 +123,7 @@ impl PeerContext {
             notifier: settings.notifier,
             new_key: Notify::new(),
             members: AssertUnwindSafe(OnceLock::new()),
-            reported: Mutex::default(),
+            refusals: Mutex::default(),
         };
         (context, inbox)
     }
@@ -123,7 +133,9 @@ impl PeerContext {
         self.transport.registry()
     }
 
-    pub(super) fn note_release(&self, peer: &NodeId, release: Release) {
+    /// The handshake with a peer has succeeded.
+    pub(super) fn on_introduced(&self, peer: &NodeId, release: Release) {
+        self.refusals().on_connected(peer);
         let mut releases = self.releases.lock().expect("no holder panics");
         if releases.len() >= ROUTES_MAX {
             releases.retain(|id, _| self.registry().is_connected(id));
@@ -144,25 +156,44 @@ impl PeerContext {
         self.clock.now().mono.0.as_secs()
     }
 
-    /// Reports a refused connection to operators, at most once per [`REPORT_INTERVAL`] and kind.
-    pub fn report_refusal(
-        &self,
-        direction: &'static str,
-        peer: impl std::fmt::Display,
-        code: &'static str,
-        reason: &str,
-    ) {
-        let now = Instant::now();
-        let mut reported = self.reported.lock().expect("no holder panics");
-        if reported.get(&(direction, code)).is_some_and(|at| now - *at < REPORT_INTERVAL) {
+    pub(super) fn uptime(&self) -> Instant {
+        self.clock.now().mono
+    }
+
+    pub(super) fn refusals(&self) -> MutexGuard<'_, Refusals> {
+        self.refusals.lock().expect("no holder panics")
+    }
+
+    /// Counts a connection that another node has opened in vain, and reports it unless it has done so lately.
+    pub(super) fn refuse_call(&self, caller: &Caller, refusal: RefusedConnection, detail: &str) {
+        // This node has dialled itself by a host that its certificate lacks.
+        let is_own =
+            refusal.reason == RefusalReason::CertificateHost && caller.claimed.as_ref() == Some(&self.me.id);
+        let reason = if is_own { RefusalReason::Own } else { refusal.reason };
+        self.transport.counters.one(refusal_counter(reason));
+        if !reason.is_notable() {
             return;
         }
-        reported.insert((direction, code), now);
-        tracing::warn!(node = %self.me.id, %peer, event = "peer-refused", code, "{reason}");
+        let at = self.uptime();
+        let mut refusals = self.refusals();
+        refusals.follow_members(at, || {
+            let others = self.members.get().and_then(|read| read())?;
+            Some(others.into_iter().map(|member| member.id).chain([self.me.id.clone()]).collect())
+        });
+        if refusals.on_call(caller.claimed.as_ref(), RefusedCall { refusal, is_twin: caller.is_twin, at }) {
+            let remote = caller.remote.map_or("an unknown address".to_owned(), |remote| remote.to_string());
+            self.report_refusal(&remote, reason, &refusal_text(refusal, caller.claimed.as_ref(), detail));
+        }
+    }
+
+    /// Writes a refused connection to the log and the events. `peer` is the address of its other end.
+    pub(super) fn report_refusal(&self, peer: &str, reason: RefusalReason, text: &str) {
+        let code = reason.code();
+        tracing::warn!(node = %self.me.id, %peer, event = "peer-refused", code, "{text}");
         self.report(
             Level::Warn,
             "refused",
-            format!("no connection with the node at {peer}: {reason} ({code})"),
+            format!("no connection with the node at {peer} ({code}): {text}"),
         );
     }
 
@@ -189,13 +220,12 @@ impl PeerContext {
         let Some(tls) = &self.tls else { return Ok(None) };
         let Some(certificate) = shown.der().filter(|_| shown.names(peer)) else {
             let reason = format!("node {peer} has shown no certificate for the name {peer}.{NODE_DOMAIN}");
-            return Err(RefusalReason::NeedsCertificate.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::NeedsCertificate, reason));
         };
         let watched = tls.revocations().watch(peer, certificate);
         if watched.is_revoked() {
-            let reason =
-                format!("the certificate of node {peer} is revoked; only one that was issued later gets in");
-            return Err(RefusalReason::Revoked.refuse(reason));
+            let reason = format!("node {peer} has shown a certificate from before its revocation");
+            return Err(RefusedPeer::new(RefusalReason::Revoked, reason));
         }
         if let Some(end) = expiry(certificate) {
             self.expiries().on_accepted(peer, watched.issued, end);
@@ -214,7 +244,7 @@ impl PeerContext {
             "node id {} is already in use by another running node, perhaps a machine from the same image; give each its own `node_id`",
             peer.id
         );
-        Err(RefusalReason::IdTaken.refuse(reason))
+        Err(RefusedPeer::new(RefusalReason::IdTaken, reason))
     }
 
     /// Takes over the cluster identity of a peer if this node joins its cluster.
@@ -261,6 +291,13 @@ impl PeerContext {
         }
         has_new_key
     }
+}
+
+/// The cause of a refusal and its remedy, with the words of the node or the library that has refused.
+pub(super) fn refusal_text(refusal: RefusedConnection, peer: Option<&NodeId>, detail: &str) -> String {
+    let text = refusal.text("this node", peer.map_or("that node", NodeId::as_str));
+    let detail: String = detail.chars().take(DETAIL_CHARACTERS_MAX).collect();
+    format!("{text} ({})", printable(detail).replace('\n', " "))
 }
 
 fn draw_u128(rng: &mut ChaCha20Rng) -> u128 {

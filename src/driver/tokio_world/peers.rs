@@ -4,22 +4,28 @@
 //! important messages. A backoff limits the number of attempts.
 
 use std::net::SocketAddr;
+use std::path::Path;
 use std::sync::{Arc, Weak};
 use std::time::{Duration, Instant};
 
 use hyper::upgrade::OnUpgrade;
 use hyper::{Request, Response, StatusCode};
-use reknit_actor::parts::transport::{ConnectionPermit, Pace, PeerCounter, carry};
+use reknit_actor::parts::transport::{ConnectionPermit, DialFailure, Pace, PeerCounter, carry};
 use tokio::time::timeout;
+use tokio_util::sync::CancellationToken;
 
-use super::authentication::{FrameKeys, Hello, RefusalReason, RefusedPeer};
+use super::address_file::keep_addresses;
+use super::authentication::{FrameKeys, Hello, RefusedPeer, named_node, refuses_certificate};
 use super::dial::connection;
 use super::network::TcpNetwork;
-use super::peer_context::PeerContext;
+use super::peer_context::{Caller, PeerContext};
 use super::revoked::ShownCertificate;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
-use crate::model::{Address, CertificateRole, Member, MemberState, NodeId, WallTime};
+use crate::model::{
+    Address, CertificateRole, Member, MemberState, NodeId, RefusalReason, RefusedConnection, RefusingEnd,
+    TroubleKind, WallTime,
+};
 use crate::protocol::identity::{Belonging, SETTLE_TIME};
 
 pub use super::authentication::PATH;
@@ -59,15 +65,26 @@ impl Peers {
         request: &mut Request<B>,
         remote: Option<SocketAddr>,
     ) -> Result<Response<()>, RefusedPeer> {
-        let result = self.try_accept(request, remote);
-        if let Err(refused) = &result {
-            self.shared.transport.counters.one(refused.why.count());
-            if refused.why.is_notable() {
-                let remote = remote.map_or("an unknown address".to_owned(), |remote| remote.to_string());
-                self.shared.report_refusal("accept", &remote, refused.code(), &refused.reason);
+        let (by, refused) = if let Some(why) = refuses_certificate(request.headers()) {
+            let reason = "the caller refuses the certificate of this node";
+            (RefusingEnd::Peer, RefusedPeer::new(why, reason))
+        } else {
+            match self.try_accept(request, remote) {
+                Ok(response) => return Ok(response),
+                Err(refused) => (RefusingEnd::ThisNode, refused),
             }
-        }
-        result
+        };
+        let claimed = named_node(request.headers());
+        let shown = request.extensions().get::<PeerCertificate>();
+        let is_certified = |id| self.shared.tls.is_none() || shown.is_some_and(|shown| shown.names(id));
+        // Ids are compared only after the proof of the secret.
+        let is_twin = refused.why == RefusalReason::IdTaken && claimed.as_ref().is_some_and(is_certified);
+        self.refuse_call(&Caller { remote, claimed, is_twin }, refused.why.by(by), &refused.reason);
+        Err(refused)
+    }
+
+    pub(super) fn refuse_call(&self, caller: &Caller, refusal: RefusedConnection, detail: &str) {
+        self.shared.refuse_call(caller, refusal, detail);
     }
 
     fn try_accept<B>(
@@ -89,13 +106,13 @@ impl Peers {
         if is_taken && !accepted.release.links {
             let reason =
                 format!("another node already has the address {}; set advertise_address", peer.address);
-            return Err(RefusalReason::AddressTaken.refuse(reason));
+            return Err(RefusedPeer::new(RefusalReason::AddressTaken, reason));
         }
         let Some(room) = ConnectionPermit::reserve(shared, Some(&peer.id)) else {
-            return Err(RefusalReason::Busy.refuse("too many connections; try again later"));
+            return Err(RefusedPeer::new(RefusalReason::Busy, "too many connections; try again later"));
         };
         shared.compared(accepted.comparison, &peer, None);
-        shared.note_release(&peer.id, accepted.release.clone());
+        shared.on_introduced(&peer.id, accepted.release.clone());
         let (headers, keys) = accepted.answer(&shared.me.hello());
         let mut response = Response::new(());
         *response.status_mut() = StatusCode::SWITCHING_PROTOCOLS;
@@ -114,6 +131,11 @@ impl Peers {
     /// Gives the handshake the member table, so that it recognizes a seed node that has lost its disk.
     pub(crate) fn find_members_with(&self, lookup: impl Fn() -> Option<Vec<Member>> + Send + Sync + 'static) {
         assert!(self.shared.members.set(Box::new(lookup)).is_ok(), "a node has one member table");
+    }
+
+    /// Keeps the last addresses of the peers across restarts. It must be called before the first frame is sent.
+    pub(crate) fn keep_addresses_in(&self, data_dir: &Path, stop: CancellationToken) {
+        keep_addresses(self.shared.clone(), data_dir, stop);
     }
 
     /// Waits until this node has joined a cluster with another key, and returns that key.
@@ -180,6 +202,30 @@ impl Peers {
     /// The time at which the certificate was issued that a peer has last shown to this process.
     pub(crate) fn certificate_issued(&self, peer: &NodeId) -> Option<WallTime> {
         self.shared.expiries().issued.get(peer).copied()
+    }
+
+    /// The refusal or the failing look-up that keeps a member from its connection with this node.
+    pub(crate) fn trouble(&self, member: &Member) -> Option<TroubleKind> {
+        if member.state > MemberState::Down {
+            return None;
+        }
+        let is_connected = self.shared.registry().is_connected(&member.id);
+        let failure = self.last_failure(&member.address).filter(|_| !is_connected);
+        let is_dial_refused = failure == Some(DialFailure::Refused);
+        let refusal = self.shared.refusals().of_member(member, is_dial_refused, self.shared.uptime());
+        // The name of a member that answers through a relay may exist only at its site.
+        let is_unresolved = failure == Some(DialFailure::Unresolved) && member.state != MemberState::Alive;
+        refusal.map(TroubleKind::Refused).or(is_unresolved.then_some(TroubleKind::UnresolvedName))
+    }
+
+    /// The refusal with which the dials to an address end.
+    pub(crate) fn refusal_at(&self, address: &Address) -> Option<RefusedConnection> {
+        let is_refused = self.last_failure(address) == Some(DialFailure::Refused);
+        self.shared.refusals().at_address(address).filter(|_| is_refused)
+    }
+
+    fn last_failure(&self, address: &Address) -> Option<DialFailure> {
+        self.shared.registry().last_failure(address, Instant::now())
     }
 
     /// Addresses that this node tries to reach without success, each with the reason.

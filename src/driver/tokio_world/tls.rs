@@ -2,7 +2,7 @@
 //!
 //! A peer must show a certificate that the authority has signed for its node id, and the node that connects also
 //! checks the host name. With other certificates of the authority, a peer is refused. Clients need no certificate. A
-//! port with TLS accepts no plain text.
+//! port with TLS serves nothing in plain text.
 
 use std::io;
 use std::path::Path;
@@ -107,12 +107,17 @@ impl Tls {
         self.keys().accept(stream).await
     }
 
-    /// Connects to a peer at this `host:port`.
+    /// Connects to a peer at this `host:port`, and offers these application protocols.
     ///
     /// # Errors
     /// Fails if the peer's certificate is for another host or from another authority.
-    pub async fn connect(&self, to: &str, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
-        self.keys().connect(to, stream).await
+    pub async fn connect(
+        &self,
+        to: &str,
+        protocols: Vec<Vec<u8>>,
+        stream: TcpStream,
+    ) -> io::Result<client::TlsStream<TcpStream>> {
+        self.keys().connect_offering(to, protocols, stream).await
     }
 
     pub(super) fn revocations(&self) -> SharedRevocations {

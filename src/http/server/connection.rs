@@ -15,6 +15,7 @@ use socket2::SockRef;
 use tokio::net::TcpStream;
 use tokio::time::{sleep, timeout};
 use tokio_io_timeout::TimeoutStream;
+use tokio_rustls::server::TlsStream;
 use tokio_util::sync::CancellationToken;
 
 use super::activity::Activity;
@@ -25,8 +26,8 @@ use super::limits::COUNTED_RESPONSE_BYTES_MIN;
 use super::metrics::ConnectionMetrics;
 use super::polling::when_woken;
 use super::request_slots::{RetryPacing, Shed};
-use crate::driver::tokio_world::Tls;
 use crate::driver::tokio_world::tls::{Io, PeerCertificate};
+use crate::driver::tokio_world::{FirstBytes, Peers, Tls};
 
 /// Maximum size of a request's head, in bytes.
 pub(super) const HEAD_BYTES_MAX: usize = 64 << 10;
@@ -91,29 +92,45 @@ pub struct ClientConnection<H> {
 
 impl<H: RequestHandler> ClientConnection<H> {
     /// Serves the connection until either side closes it.
-    pub async fn serve(self, stream: TcpStream, tls: Option<Tls>) {
+    pub async fn serve(self, stream: TcpStream, tls: Option<Tls>, peers: Option<Peers>) {
         // Responses are written whole, so Nagle's algorithm would only delay them. Errors are ignored, because
         // neither socket option is essential.
         let _ = stream.set_nodelay(true);
         let _ = SockRef::from(&stream).set_send_buffer_size(SEND_BUFFER_BYTES);
         let local = stream.local_addr().ok().map(LocalAddress);
-        let Some(tls) = tls else { return self.serve_http(stream, local, None).await };
+        let activity = Activity::new();
+        let mut first_bytes = None;
+        if let Some(peers) = peers {
+            tokio::select! {
+                biased;
+                found = FirstBytes::peek(&stream, self.remote, peers) => first_bytes = Some(found),
+                () = self.closing.cancelled() => {}
+                () = sleep(self.limits.head_timeout) => {
+                    return tracing::debug!(remote = %self.remote, "no request arrived in time");
+                }
+            }
+        }
+        let Some(tls) = tls else {
+            if let Some(first_bytes) = first_bytes {
+                first_bytes.check_plain();
+            }
+            return self.serve_http(stream, local, None, activity).await;
+        };
         let must_close = async { tokio::join!(self.closing.cancelled(), sleep(CLOSING_TIMEOUT)) };
         let accepted = tokio::select! {
             biased;
-            accepted = timeout(self.limits.head_timeout, tls.accept(stream)) => accepted,
+            accepted = Box::pin(accept_tls(stream, &tls, first_bytes, self.remote)) => accepted,
+            () = activity.idle_for(self.limits.head_timeout) => {
+                return tracing::debug!(remote = %self.remote, "TLS handshake timed out");
+            }
             _ = must_close => {
                 self.metrics.aborted.inc();
                 return;
             }
         };
-        match accepted {
-            Ok(Ok(stream)) => {
-                let certificate = PeerCertificate::of(stream.get_ref().1);
-                self.serve_http(stream, local, Some(certificate)).await;
-            }
-            Ok(Err(error)) => tracing::debug!(remote = %self.remote, "TLS handshake failed: {error}"),
-            Err(_) => tracing::debug!(remote = %self.remote, "TLS handshake timed out"),
+        if let Some(stream) = accepted {
+            let certificate = PeerCertificate::of(stream.get_ref().1);
+            self.serve_http(stream, local, Some(certificate), Activity::new()).await;
         }
     }
 
@@ -122,9 +139,9 @@ impl<H: RequestHandler> ClientConnection<H> {
         stream: impl Io + 'static,
         local: Option<LocalAddress>,
         certificate: Option<PeerCertificate>,
+        activity: Arc<Activity>,
     ) {
         let ClientConnection { remote, router, limits, pacing, closing, slot, metrics } = self;
-        let activity = Activity::new();
         let last_shed = Mutex::new(None::<Shed>);
         let info = ConnectionInfo {
             local,
@@ -193,4 +210,25 @@ impl<H: RequestHandler> ClientConnection<H> {
             tracing::debug!(%remote, "connection ended: {error}");
         }
     }
+}
+
+/// Performs the TLS handshake. A failure is reported to operators only if the caller is a node.
+async fn accept_tls(
+    stream: TcpStream,
+    tls: &Tls,
+    mut first_bytes: Option<FirstBytes>,
+    remote: SocketAddr,
+) -> Option<TlsStream<TcpStream>> {
+    if let Some(first_bytes) = first_bytes.take_if(|first_bytes| first_bytes.is_plain_peer()) {
+        first_bytes.refuse_plain_peer(stream).await;
+        return None;
+    }
+    let accepted = tls.accept(stream).await;
+    if let Err(error) = &accepted {
+        tracing::debug!(%remote, "TLS handshake failed: {error}");
+        if let Some(first_bytes) = first_bytes {
+            first_bytes.on_tls_failure(error);
+        }
+    }
+    accepted.ok()
 }

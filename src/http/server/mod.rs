@@ -29,7 +29,7 @@ use tokio::task::JoinSet;
 use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
-use crate::driver::tokio_world::Tls;
+use crate::driver::tokio_world::{Peers, Tls};
 use connection::ClientConnection;
 pub use connection::ConnectionLimits;
 use connection_slot::ConnectionSlot;
@@ -55,6 +55,8 @@ pub struct ServeOptions {
     pub limits: ConnectionLimits,
     /// With certificates, the server speaks TLS only.
     pub tls: Option<Tls>,
+    /// Learns of the nodes that are refused before their first request.
+    pub peers: Option<Peers>,
     /// Counters of connections.
     pub metrics: ConnectionMetrics,
     /// Cancel it to stop the server.
@@ -76,7 +78,7 @@ pub fn listen(address: SocketAddr) -> io::Result<TcpListener> {
 /// Serves `router` until `options.shutdown` is cancelled and the requests in progress have finished, or until
 /// [`ConnectionLimits::drain_timeout`] has passed.
 pub async fn serve(listener: TcpListener, router: impl RequestHandler, options: ServeOptions) {
-    let ServeOptions { limits, tls, metrics, shutdown } = options;
+    let ServeOptions { limits, tls, peers, metrics, shutdown } = options;
     let pacing = Arc::new(RetryPacing::new(limits.retry_interval, limits.retry_delay_max));
     let mut reaper = ConnectionReaper::new(limits.connections_max, metrics.reaped.clone());
     let mut connections = JoinSet::new();
@@ -102,8 +104,9 @@ pub async fn serve(listener: TcpListener, router: impl RequestHandler, options: 
                     };
                     let open = OpenConnection::new(&metrics);
                     let tls = tls.clone();
+                    let peers = peers.clone();
                     connections.spawn(async move {
-                        connection.serve(stream, tls).await;
+                        connection.serve(stream, tls, peers).await;
                         drop(open);
                     });
                 }

@@ -1,6 +1,7 @@
 //! A client of an actor in another process.
 
 use std::marker::PhantomData;
+use std::net::SocketAddr;
 use std::sync::Mutex;
 use std::task::{Context, Waker};
 use std::time::Instant;
@@ -19,7 +20,7 @@ use super::wire::{Answer, CLIENT_IDLE_MAX, Call, PACE, pack, unpack};
 use crate::actor::{decode, encode};
 use crate::dialling::CONNECT_MAX;
 use crate::terminal::printable;
-use crate::transport::Frames;
+use crate::transport::{Frames, look_up};
 use crate::{Actor, Address, Fatal, NodeId, RemoteError};
 
 /// Maximum number of requests in flight. Each has a connection.
@@ -96,10 +97,13 @@ impl<A> Remote<A> {
         let _room = self.room.acquire().await;
         let mut frames = match self.take_idle() {
             Some(frames) => frames,
-            None => timeout(CONNECT_MAX, self.connect())
-                .await
-                .unwrap_or_else(|late| Err(late.into()))
-                .map_err(|error| self.refused(error))?,
+            None => {
+                let sockets = look_up(&self.address).await.map_err(|reason| self.refused(reason))?;
+                timeout(CONNECT_MAX, self.connect(&sockets))
+                    .await
+                    .unwrap_or_else(|late| Err(late.into()))
+                    .map_err(|error| self.refused(error))?
+            }
         };
         let answer = exchange(&mut frames, &call).await.map_err(|error| self.lost(error))?;
         self.idle.lock().expect("no holder panics").push((Instant::now(), frames));
@@ -116,8 +120,8 @@ impl<A> Remote<A> {
         })
     }
 
-    async fn connect(&self) -> io::Result<Frames<Stream>> {
-        let stream = TcpStream::connect(self.address.as_str()).await?;
+    async fn connect(&self, sockets: &[SocketAddr]) -> io::Result<Frames<Stream>> {
+        let stream = TcpStream::connect(sockets).await?;
         stream.set_nodelay(true)?;
         Ok(handshake::call(stream, &self.address, &self.credentials, Greeting::Client).await?.0)
     }

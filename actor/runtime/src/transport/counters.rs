@@ -51,6 +51,16 @@ counters! {
     RefusedNeedsSecret = "peer_refused_peers_need_secret",
     /// Refused peers: no valid certificate.
     RefusedCertificate = "peer_refused_peers_need_certificate",
+    /// Refused peers: only one of the two nodes uses TLS.
+    RefusedPlain = "peer_refused_peers_need_tls",
+    /// Refused peers: one of the two certificates is from another authority.
+    RefusedAuthority = "peer_refused_unknown_authority",
+    /// Refused peers: one of the two certificates has expired, or is not valid yet.
+    RefusedDates = "peer_refused_certificate_dates",
+    /// Refused peers: the certificate of this node lacks the dialled host.
+    RefusedHost = "peer_refused_certificate_host",
+    /// Refused peers: one of the two certificates is unfit in another way.
+    RefusedUnfit = "peer_refused_certificate_invalid",
     /// Refused peers: another secret.
     RefusedSecret = "peer_refused_wrong_secret",
     /// Refused peers: another cluster.

@@ -73,7 +73,7 @@ struct PeerRoute<D> {
     backoff: Duration,
     used: Instant,
     /// Why the last attempt failed. `None` once a peer has connected.
-    failure: Option<String>,
+    failure: Option<(DialFailure, String)>,
 }
 
 /// The current connection to a peer.
@@ -132,6 +132,8 @@ pub enum WriterAction {
 pub enum DialFailure {
     /// There was no answer.
     Unreachable,
+    /// The host name could not be looked up.
+    Unresolved,
     /// One of the nodes refused.
     Refused,
     /// The address belongs to this node.
@@ -326,20 +328,23 @@ impl<D: Dialect> Registry<D> {
         route.queue.clear()
     }
 
-    /// Remembers why an attempt to connect to `dialed` failed. Returns whether it is the first failure since the
-    /// last connection.
-    pub fn remember_failure(&mut self, dialed: &Address, reason: &str) -> bool {
+    /// Remembers why an attempt to connect to `dialed` failed. Returns whether the attempt before it has ended in another way.
+    pub fn remember_failure(&mut self, dialed: &Address, failed: DialFailure, reason: &str) -> bool {
         let Some(route) = self.routes.get_mut(dialed).filter(|route| route.peer.is_none()) else {
             return false;
         };
-        route.failure.replace(reason.to_owned()).is_none()
+        route.failure.replace((failed, reason.to_owned())).is_none_or(|(before, _)| before != failed)
     }
 
     /// Addresses that this node tries to reach without success, each with the reason.
     pub fn unreachable(&self, now: Instant) -> Vec<(Address, String)> {
         let routes = self.routes.iter();
-        let failing = routes.filter(|(_, route)| route.peer.is_none() && now - route.used < FAILURE_MEMORY);
-        failing.filter_map(|(address, route)| Some((address.clone(), route.failure.clone()?))).collect()
+        routes.filter_map(|(address, route)| Some((address.clone(), route.failure(now)?.1.clone()))).collect()
+    }
+
+    /// How the last attempt has failed, if this node still tries to reach the address.
+    pub fn last_failure(&self, address: &Address, now: Instant) -> Option<DialFailure> {
+        Some(self.routes.get(address)?.failure(now)?.0)
     }
 
     /// Whether an attempt to connect to an address has led to this node itself.
@@ -475,6 +480,10 @@ impl<D: Dialect> Registry<D> {
 }
 
 impl<D: Dialect> PeerRoute<D> {
+    fn failure(&self, now: Instant) -> Option<&(DialFailure, String)> {
+        self.failure.as_ref().filter(|_| self.peer.is_none() && now - self.used < FAILURE_MEMORY)
+    }
+
     fn drops_frames(&self, now: Instant) -> bool {
         now < self.retry_at && D::RETRY_WAIT_MAX.is_none()
     }

@@ -9,6 +9,7 @@ use tokio::sync::{OwnedSemaphorePermit, mpsc};
 
 use super::counters::Counters;
 use super::dialect::Dialect;
+use super::lookup::LastAddresses;
 use super::registry::Registry;
 use crate::{Address, NodeId};
 
@@ -23,6 +24,8 @@ pub struct Transport<D> {
     pub counters: Counters,
     /// Runs the tasks of the connections.
     pub runtime: Handle,
+    /// The addresses that are dialled while look-ups fail or are slow.
+    pub last_addresses: LastAddresses,
     pub(super) pace: Pace,
     pub(super) inbound: mpsc::Sender<Inbound>,
     registry: Mutex<Registry<D>>,
@@ -33,8 +36,18 @@ impl<D: Dialect> Transport<D> {
     pub fn new(id: NodeId, address: Address, pace: Pace) -> (Self, Inbox) {
         let (inbound, inbox) = mpsc::channel(INBOUND_FRAMES_MAX);
         let (counters, registry) = Default::default();
+        let last_addresses = LastAddresses::default();
         (
-            Transport { id, address, counters, runtime: Handle::current(), pace, inbound, registry },
+            Transport {
+                id,
+                address,
+                counters,
+                runtime: Handle::current(),
+                last_addresses,
+                pace,
+                inbound,
+                registry,
+            },
             Inbox(inbox),
         )
     }

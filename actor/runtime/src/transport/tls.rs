@@ -148,9 +148,22 @@ impl TlsKeys {
     /// # Errors
     /// Its certificate is for another host or from another authority.
     pub async fn connect(&self, to: &str, stream: TcpStream) -> io::Result<client::TlsStream<TcpStream>> {
+        self.connect_offering(to, Vec::new(), stream).await
+    }
+
+    /// [`TlsKeys::connect`] with an offer of application protocols (ALPN).
+    ///
+    /// # Errors
+    /// See [`TlsKeys::connect`].
+    pub async fn connect_offering(
+        &self,
+        to: &str,
+        protocols: Vec<Vec<u8>>,
+        stream: TcpStream,
+    ) -> io::Result<client::TlsStream<TcpStream>> {
         let name = ServerName::try_from(host(to).to_owned());
         let name = name.map_err(|error| io::Error::new(io::ErrorKind::InvalidInput, error))?;
-        self.client.connect(name, stream).await
+        self.client.with_alpn(protocols).connect(name, stream).await
     }
 }
 
