@@ -12,6 +12,7 @@ use rustls::pki_types::CertificateDer;
 use rustls::pki_types::pem::PemObject;
 
 use crate::driver::tokio_world::certificate_defects::defects;
+use crate::driver::tokio_world::certificate_extensions::key_made_at;
 use crate::driver::tokio_world::expiry::expiry;
 use crate::model::{NodeId, WallTime};
 
@@ -91,6 +92,7 @@ impl Authority {
         // A node needs both usages: it is a server for some peers and a client of others.
         params.extended_key_usages =
             vec![ExtendedKeyUsagePurpose::ServerAuth, ExtendedKeyUsagePurpose::ClientAuth];
+        params.custom_extensions.push(key_made_at(validity.now));
         params.use_authority_key_identifier_extension = true;
         let key = KeyPair::generate()?;
         let issuer = Issuer::new(authority_params(&self.name), KeyPair::from_pem(&self.files.key)?);

@@ -105,15 +105,12 @@ fn a_revoked_node_stays_out_also_after_restarts_and_its_replacement_gets_in() {
     let b = node(folder, "b", "certs", None);
     eventually("a write", || is_stored(&kv(folder, b.port, ca, &["put", "price", "42"])));
     let lost = node(folder, "lost", "certs", Some(b.port));
-    eventually("the refusal", || text(&lost, &["events"]).contains("is revoked"));
+    eventually("the refusal", || text(&lost, &["events"]).contains("certificate-revoked"));
     assert_eq!(text(&lost, &["get", "price"]), "");
     assert!(!text(&b, &["members"]).contains("lost"));
 
     drop(lost);
-    for file in ["lost.pem", "lost-key.pem"] {
-        std::fs::remove_file(folder.join("certs").join(file)).unwrap();
-    }
-    make(folder, "certs", &["lost"]);
+    assert!(command(folder, &["cert", "renew", "lost"]).status().unwrap().success());
     let replacement = node(folder, "lost", "certs", Some(b.port));
     eventually("the replacement has the data", || text(&replacement, &["get", "price"]) == "42");
 }

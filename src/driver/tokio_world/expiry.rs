@@ -10,6 +10,7 @@ use rustls::pki_types::CertificateDer;
 use yasna::tags::TAG_UTCTIME;
 use yasna::{ASN1Result, BERReader, BERReaderSeq, Tag};
 
+use super::certificate_extensions::key_start;
 use crate::model::{Address, CertificateRole, NodeId, WallTime};
 
 /// Maximum number of certificates between that of a node and its authority. TLS refuses a longer path.
@@ -51,7 +52,7 @@ pub(crate) fn expiry(certificate: &CertificateDer<'_>) -> Option<WallTime> {
 
 /// The time at which a certificate was issued. `None` if it is malformed.
 pub(super) fn issued(certificate: &CertificateDer<'_>) -> Option<WallTime> {
-    life(certificate).map(|life| life.start)
+    life(certificate).map(|life| life.start).max(key_start(certificate))
 }
 
 /// The expiry of a node's certificate, and the earliest of those above it. It verifies signatures, so keep its result.

@@ -8,6 +8,7 @@ pub(crate) mod conversion;
 pub mod authentication;
 mod dialect;
 pub(crate) mod certificate_defects;
+pub(crate) mod certificate_extensions;
 pub(crate) mod expiry;
 mod kernel_clock;
 mod pulse;
