@@ -28,7 +28,7 @@ const METHODS: [Method; 8] = [
     Method::OPTIONS,
     Method::TRACE,
 ];
-const PATHS: [&str; 24] = [
+const PATHS: [&str; 26] = [
     "/kv/k",
     "/kv/home/room/socks",
     "/kv/",

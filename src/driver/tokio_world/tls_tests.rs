@@ -98,7 +98,7 @@ async fn a_handshake_takes_one_round_trip_whichever_group_the_client_prefers() {
         state.negotiated_key_exchange_group().unwrap().name()
     };
 
-    let (group, _peer) = tokio::join!(accept(), tls.connect("localhost:1", dial().await));
+    let (group, _peer) = tokio::join!(accept(), tls.connect("localhost:1", Vec::new(), dial().await));
     assert_eq!(group, X25519);
 
     for groups in
