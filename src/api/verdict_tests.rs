@@ -251,5 +251,23 @@ fn a_member_that_refuses_is_not_called_down_and_one_without_a_name_may_be_runnin
         about("c", TroubleKind::UnresolvedName, Down),
         verdict([(Down, 0); 2], |status| status.troubles.push(hub)),
     ];
-    expect![[r#""#]].assert_eq(&texts.concat());
+    expect![[r#"
+        degraded: 2 of 3 members, in sync
+        - c refuses connections with this node (a), because their cluster secrets differ; give both the same secret, and restart the node that had another one
+        degraded: 2 of 3 members, in sync
+        - this node (a) refuses connections with c, because the `tls_authority` of this node (a) has not signed the certificate of c; give both the same authority and certificates from it, and reload them with SIGHUP
+        degraded: 2 of 3 members, in sync
+        - a node with another name answers at the address of c; if it belongs to this cluster, the event `refused` has the remedy
+        - c has been down for 5 min; start it again, or run `reknit members remove c` if it will not return
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
+        degraded: 2 of 3 members, in sync
+        - this node cannot look up the name in the address c:1 of c; check the name servers of this host, and that they have this name
+        - c has been down for 5 min; it may be running, so check the look-up of its name first; otherwise start it again, or run `reknit members remove c` if it will not return
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
+        impaired: 1 of 3 members
+        - b refuses connections with this node (a), because only b uses TLS; give this node (a) `tls_certificate`, `tls_key` and the same `tls_authority`, and restart it
+        - c has been down for 5 min; it may be running, so solve the problem above first
+        - until the members that are down return or are removed, deleted and expired keys keep their space, the cluster level cannot rise, and those members count for majorities
+        - this node does not reach a majority of the members; writes with `ack=majority` fail
+    "#]].assert_eq(&texts.concat());
 }
