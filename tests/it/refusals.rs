@@ -93,7 +93,9 @@ impl Sites {
         let mut url = format!("http://localhost:{port}");
         match credentials {
             Credentials::None => {}
-            Credentials::Secret(secret) => words += &format!(" --cluster-secret {secret:x<40}"),
+            Credentials::Secret(secret) => {
+                words += &format!(" --cluster-secret {secret}-0123456789abcdefghijklmnopqrstuv")
+            }
             Credentials::Certificate(files) => {
                 let (folder, _) = files.split_once('/').unwrap();
                 words += &format!(
