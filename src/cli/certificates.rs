@@ -35,16 +35,20 @@ const AUTHORITY_DAYS: u32 = 3650;
 pub(super) fn run(command: &CertCommand) -> Result<(), CliFailure> {
     let now = SystemClock::start().now().wall;
     match command {
-        CertCommand::Create { nodes, files, days } => Order::new(nodes, files, *days, now)?.create(),
-        CertCommand::Dev { nodes, files } => Order::new(nodes, files, AUTHORITY_DAYS, now)?.create(),
+        CertCommand::Create { nodes, files, days } => {
+            CertificateOrder::new(nodes, files, *days, now)?.create()
+        }
+        CertCommand::Dev { nodes, files } => {
+            CertificateOrder::new(nodes, files, AUTHORITY_DAYS, now)?.create()
+        }
         CertCommand::Renew { nodes, authority, files, days } => {
-            Order::new(nodes, files, *days, now)?.renew(*authority)
+            CertificateOrder::new(nodes, files, *days, now)?.renew(*authority)
         }
     }
 }
 
 /// The checked arguments of a command.
-struct Order<'a> {
+struct CertificateOrder<'a> {
     nodes: Vec<NodeId>,
     /// Each host is for one node, or for all.
     hosts: Vec<(Option<NodeId>, String)>,
@@ -53,13 +57,13 @@ struct Order<'a> {
     now: WallTime,
 }
 
-impl<'a> Order<'a> {
+impl<'a> CertificateOrder<'a> {
     fn new(
         nodes: &[String],
         files: &'a CertFiles,
         days: u32,
         now: WallTime,
-    ) -> Result<Order<'a>, CliFailure> {
+    ) -> Result<CertificateOrder<'a>, CliFailure> {
         let nodes: Vec<_> =
             nodes.iter().map(|node| NodeId::new(node).map_err(invalid)).collect::<Result<_, _>>()?;
         if let Some(node) = nodes.iter().find(|node| ServerName::try_from(node_name(node)).is_err()) {
@@ -69,7 +73,7 @@ impl<'a> Order<'a> {
             )));
         }
         let hosts = files.hosts.iter().map(|host| parse_host(host, &nodes)).collect::<Result<_, _>>()?;
-        Ok(Order { nodes, hosts, directory: &files.out, days, now })
+        Ok(CertificateOrder { nodes, hosts, directory: &files.out, days, now })
     }
 
     /// Writes `NODE.pem` and `NODE-key.pem` for each node, and the authority unless it exists. Replaces no file.

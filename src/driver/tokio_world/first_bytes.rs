@@ -13,7 +13,7 @@ use hyper_util::rt::TokioIo;
 use tokio::net::TcpStream;
 
 use super::authentication::{PATH, RefusedPeer, named_node};
-use super::peer_context::Caller;
+use super::peer_context::RefusedCaller;
 use super::peers::Peers;
 use super::tls_refusal::{claimed_in_hello, refusal_of, tls_error};
 use crate::model::{RefusalReason, RefusingEnd};
@@ -43,7 +43,7 @@ impl FirstBytes {
     /// Reports a node that begins TLS at a port without it.
     pub fn check_plain(self) {
         if let Some(claimed) = claimed_in_hello(&self.bytes) {
-            let caller = Caller { remote: Some(self.remote), claimed: Some(claimed), is_twin: false };
+            let caller = RefusedCaller { remote: Some(self.remote), claimed: Some(claimed), is_twin: false };
             self.peers.refuse_call(
                 &caller,
                 RefusalReason::NeedsTls.by(RefusingEnd::Peer),
@@ -61,8 +61,11 @@ impl FirstBytes {
     pub async fn refuse_plain_peer(self, stream: TcpStream) {
         let refuse = |request: Request<_>| {
             let refused = RefusedPeer::new(RefusalReason::NeedsTls, "this port accepts only TLS");
-            let caller =
-                Caller { remote: Some(self.remote), claimed: named_node(request.headers()), is_twin: false };
+            let caller = RefusedCaller {
+                remote: Some(self.remote),
+                claimed: named_node(request.headers()),
+                is_twin: false,
+            };
             self.peers.refuse_call(&caller, refused.why.by(RefusingEnd::ThisNode), &refused.reason);
             let mut response = Response::new(Empty::<Bytes>::new());
             *response.status_mut() = refused.status();
@@ -82,7 +85,7 @@ impl FirstBytes {
         // A node before release 0.1.12 claims no name. Unlike a client, it shows a certificate.
         let is_node = claimed.is_some() || matches!(error, rustls::Error::InvalidCertificate(_));
         if is_node && let Some(refusal) = refusal_of(error, false) {
-            let caller = Caller { remote: Some(self.remote), claimed, is_twin: false };
+            let caller = RefusedCaller { remote: Some(self.remote), claimed, is_twin: false };
             self.peers.refuse_call(&caller, refusal, &error.to_string());
         }
     }

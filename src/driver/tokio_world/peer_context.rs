@@ -55,7 +55,7 @@ pub struct PeersSettings {
 }
 
 /// The node that has opened a refused connection.
-pub(super) struct Caller {
+pub(super) struct RefusedCaller {
     pub remote: Option<SocketAddr>,
     /// The name that it has given.
     pub claimed: Option<NodeId>,
@@ -165,7 +165,7 @@ impl PeerContext {
     }
 
     /// Counts a connection that another node has opened in vain, and reports it unless it has done so lately.
-    pub(super) fn refuse_call(&self, caller: &Caller, refusal: RefusedConnection, detail: &str) {
+    pub(super) fn refuse_call(&self, caller: &RefusedCaller, refusal: RefusedConnection, detail: &str) {
         // This node has dialled itself by a host that its certificate lacks.
         let is_own =
             refusal.reason == RefusalReason::CertificateHost && caller.claimed.as_ref() == Some(&self.me.id);

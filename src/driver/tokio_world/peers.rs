@@ -18,7 +18,7 @@ use super::address_file::keep_addresses;
 use super::authentication::{FrameKeys, Hello, RefusedPeer, named_node, refuses_certificate};
 use super::dial::connection;
 use super::network::TcpNetwork;
-use super::peer_context::{Caller, PeerContext};
+use super::peer_context::{PeerContext, RefusedCaller};
 use super::revoked::ShownCertificate;
 use super::tls::PeerCertificate;
 use crate::model::release::Release;
@@ -65,25 +65,26 @@ impl Peers {
         request: &mut Request<B>,
         remote: Option<SocketAddr>,
     ) -> Result<Response<()>, RefusedPeer> {
-        let (by, refused) = if let Some(why) = refuses_certificate(request.headers()) {
-            let reason = "the caller refuses the certificate of this node";
-            (RefusingEnd::Peer, RefusedPeer::new(why, reason))
+        let notice = refuses_certificate(request.headers());
+        let refused = if let Some(why) = notice {
+            RefusedPeer::new(why, "the caller refuses the certificate of this node")
         } else {
             match self.try_accept(request, remote) {
                 Ok(response) => return Ok(response),
-                Err(refused) => (RefusingEnd::ThisNode, refused),
+                Err(refused) => refused,
             }
         };
+        let by = if notice.is_some() { RefusingEnd::Peer } else { RefusingEnd::ThisNode };
         let claimed = named_node(request.headers());
         let shown = request.extensions().get::<PeerCertificate>();
         let is_certified = |id| self.shared.tls.is_none() || shown.is_some_and(|shown| shown.names(id));
         // Ids are compared only after the proof of the secret.
         let is_twin = refused.why == RefusalReason::IdTaken && claimed.as_ref().is_some_and(is_certified);
-        self.refuse_call(&Caller { remote, claimed, is_twin }, refused.why.by(by), &refused.reason);
+        self.refuse_call(&RefusedCaller { remote, claimed, is_twin }, refused.why.by(by), &refused.reason);
         Err(refused)
     }
 
-    pub(super) fn refuse_call(&self, caller: &Caller, refusal: RefusedConnection, detail: &str) {
+    pub(super) fn refuse_call(&self, caller: &RefusedCaller, refusal: RefusedConnection, detail: &str) {
         self.shared.refuse_call(caller, refusal, detail);
     }
 
