@@ -64,11 +64,11 @@ pub mod http {
 pub mod model {
     pub use crate::model::{
         Ack, Address, Bounds, Candidate, Causality, Cell, ClusterLevel, ClusterRules, Condition, Decision,
-        Dot, DotSet, Edit, EditKind, Entry, Instant, Key, KeyError, Labels, Lifetime, Member, MemberState,
-        MemberView, Mode, NodeId, Now, Origin, Parent, PartitionId, Placement, PlacementRule, Policies,
-        Policy, ProtocolRange, QuorumState, Refusal, Reply, Request, RequestId, Retired, Revocations, Row,
-        SideNote, Stamp, Status, Strategy, TimeBase, Token, Trouble, TroubleKind, Version, VersionId,
-        VersionVector, WallTime,
+        Dot, DotSet, Edit, EditKind, Entry, Instant, Key, KeyError, Labels, Lifetime, Member,
+        MemberPlacement, MemberState, MemberView, Mode, NodeId, Now, Origin, Parent, PartitionId, Placement,
+        PlacementRule, Policies, Policy, ProtocolRange, QuorumState, Refusal, Reply, Request, RequestId,
+        Retired, Revocations, Row, SideNote, Stamp, Status, Strategy, TimeBase, Token, Trouble, TroubleKind,
+        Version, VersionId, VersionVector, WallTime,
     };
     pub mod collection {
         pub use crate::model::collection::CollectionKind;
@@ -231,6 +231,7 @@ pub mod storage {
         pub use crate::storage::partition::{PartitionReader, dropped, place, stored_partitions};
     }
     pub mod rows {
+        pub use crate::storage::rows::own_place::PlaceRow;
         pub use crate::storage::rows::{
             CHUNKS, ChangeLog, Identity, MemberRow, Record, decode_record, dot_set, dots, encode_dot,
             encode_record, gc_watermarks, identity, is_filling, is_of, log_entries, may_lack_keys, members,

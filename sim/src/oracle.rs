@@ -469,6 +469,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::SetMode { .. }
         | Request::Retime { .. }
         | Request::Rekey { .. }
+        | Request::SetCertified { .. }
         | Request::SetRepairs { .. }
         | Request::Import { .. }
         | Request::List { .. }

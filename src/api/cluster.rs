@@ -238,7 +238,7 @@ pub async fn revoke(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
         return Err(StoreError::from(Refusal::Member(text)).into());
     };
     let now = state.store.now();
-    // The clock of the machine that has issued the certificate may have been ahead.
+    // The node may have told another date than its certificate has, or none.
     let until = peers.certificate_issued(&id).map_or(now, |issued| issued.max(now));
     state.ask(Request::Revoke { id, until, force }, Duration::ZERO).await?;
     // The times of a certificate are whole seconds. One that is issued after the answer must be valid.

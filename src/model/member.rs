@@ -5,7 +5,7 @@ use std::fmt;
 use serde::{Deserialize, Serialize};
 
 use super::dot::Origin;
-use super::member_placement::{MemberPlacement, NEXT_RULES, PLACED_AS};
+use super::member_placement::{CERTIFIED, MemberPlacement, NEXT_RULES, PLACED_AS};
 use super::time::WallTime;
 
 pub use reknit_actor::{Address, NodeId};
@@ -148,6 +148,11 @@ impl Member {
 
     pub(crate) fn label(&self, name: &str) -> Option<&str> {
         Some(self.placement.as_ref()?.labels.get(name)?)
+    }
+
+    /// The time at which its certificate was issued, if it has one.
+    pub(crate) fn certified(&self) -> Option<WallTime> {
+        self.label(CERTIFIED)?.parse().ok().map(WallTime)
     }
 
     /// The former name from which its partitions follow, if it was renamed.

@@ -4,6 +4,8 @@ use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
 
+use super::time::WallTime;
+
 /// Labels of a node by name, such as `site: berlin`.
 pub type Labels = BTreeMap<String, String>;
 
@@ -12,6 +14,8 @@ pub type Labels = BTreeMap<String, String>;
 pub(super) const NEXT_RULES: &str = "reknit:next-rules";
 /// The label with the former name of a renamed member, from which its partitions still follow.
 pub(super) const PLACED_AS: &str = "reknit:placed-as";
+/// The label with the time at which a member's certificate was issued, in milliseconds. A revocation covers it whatever the clocks say.
+pub(super) const CERTIFIED: &str = "reknit:certified";
 
 /// The part of a member record that concerns placement.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -56,7 +60,12 @@ impl MemberPlacement {
         self.labels.extend(digest.map(|digest| (NEXT_RULES.to_owned(), format!("{digest:016x}"))));
     }
 
-    pub(crate) fn set_placed_as(&mut self, name: Option<&str>) {
+    pub(crate) fn set_certified(&mut self, issued: Option<WallTime>) {
+        self.labels.extend(issued.map(|issued| (CERTIFIED.to_owned(), issued.0.to_string())));
+    }
+
+    /// Names the former id from which the member's partitions follow.
+    pub fn set_placed_as(&mut self, name: Option<&str>) {
         self.labels.extend(name.map(|name| (PLACED_AS.to_owned(), name.to_owned())));
     }
 

@@ -144,7 +144,7 @@ fn explanation(reason: RefusalReason, refuser: &str, refused: &str) -> String {
         ),
         RefusalReason::Revoked => format!(
             "the certificate of {refused} is revoked; if that machine is in the right hands, give it a new one, as from \
-             `reknit cert renew NODE`, and reload it with SIGHUP"
+             `reknit cert renew NODE`, and reload it with SIGHUP; the event `refused` tells from which date certificates count"
         ),
         RefusalReason::WrongSecret => {
             "their cluster secrets differ; give both the same secret, and restart the node that had another one".into()

@@ -421,6 +421,12 @@ pub enum Request {
         /// The node that has answered.
         id: NodeId,
     },
+    /// Tells the node when its certificate was issued.
+    #[serde(skip)]
+    SetCertified {
+        /// That time.
+        issued: super::time::WallTime,
+    },
     /// Tells the node the number of repairs in a row of its store, until the operator has checked the disk. Then it is 0.
     #[serde(skip)]
     SetRepairs {

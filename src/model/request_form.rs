@@ -97,6 +97,7 @@ impl Request {
             | Request::Drain
             | Request::SetMode { .. }
             | Request::Rekey { .. }
+            | Request::SetCertified { .. }
             | Request::SetRepairs { .. }
             | Request::Retime { .. }
             | Request::Sync { .. }

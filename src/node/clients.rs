@@ -89,11 +89,8 @@ impl<S: Storage> Node<S> {
                 let reply = self.set_mode(mode);
                 self.cx.out.reply(id, reply);
             }
-            Request::Rekey { secret } => {
-                let key = FingerprintKey::new(&secret).under(&self.settings.policies);
-                self.cx.replica.rekey(&self.cx.store, key)?;
-                self.cx.out.reply(id, Reply::Done);
-            }
+            Request::Rekey { secret } => self.on_rekey(id, &secret)?,
+            Request::SetCertified { issued } => self.on_certified(id, issued),
             Request::SetRepairs { count } => self.on_repairs(id, count),
             Request::Retime { timing } => {
                 self.retime(*timing);
@@ -194,6 +191,13 @@ impl<S: Storage> Node<S> {
             }
             _ => unreachable!("other requests are about no single key"),
         }
+        Ok(())
+    }
+
+    fn on_rekey(&mut self, id: RequestId, secret: &[u8]) -> Result<(), StorageError> {
+        let key = FingerprintKey::new(secret).under(&self.settings.policies);
+        self.cx.replica.rekey(&self.cx.store, key)?;
+        self.cx.out.reply(id, Reply::Done);
         Ok(())
     }
 

@@ -85,11 +85,14 @@ impl<S: Storage> PartitionedNode<S> {
 
     /// Continues the departure that the last process has begun.
     pub(super) fn resume_leaving(&mut self, now: Now) -> Result<(), StorageError> {
-        if PlaceRow::Leaving.load(self.main.store())?.as_ref() == Some(&self.settings.id) {
-            self.leaving = Some(LeavingCluster { has_begun: true, ..self.new_departure(now) });
-            let text = "this node goes on leaving its cluster; `reknit members leave --cancel` keeps it";
-            self.report(Level::Warn, "leave-resumed", text.into());
+        let Some(leaver) = PlaceRow::Leaving.load(self.main.store())? else { return Ok(()) };
+        if leaver != self.settings.id {
+            return self
+                .cancel_leaving(now, format!("{leaver} was leaving; this node has another name, and stays"));
         }
+        self.leaving = Some(LeavingCluster { has_begun: true, ..self.new_departure(now) });
+        let text = "this node goes on leaving its cluster; `reknit members leave --cancel` keeps it";
+        self.report(Level::Warn, "leave-resumed", text.into());
         Ok(())
     }
 
@@ -311,7 +314,13 @@ impl<S: Storage> PartitionedNode<S> {
             return "some members have not told their free space; the node begins to leave once they have"
                 .into();
         }
+        let is_forced = self.leaving.as_ref().is_some_and(|leaving| leaving.gives_up_at.is_some());
         match self.held.len() {
+            count @ 1.. if is_forced => format!(
+                "still handing off {count} partitions; after {} s without progress, the node leaves without them, and their keys \
+                 may be lost; `reknit members leave --cancel` keeps it",
+                LEAVE_PATIENCE.as_secs()
+            ),
             0 => "no other member has confirmed all of this node's data; the node leaves once one has".into(),
             count => format!(
                 "still handing off {count} partitions; `reknit partitions` shows what they wait for, and the node leaves \

@@ -172,7 +172,7 @@ impl<S: Storage> PartitionedNode<S> {
             labels: placement.labels.clone(),
             capacity: placement.capacity,
         };
-        let members = one_for_each_place(self.alike().collect()).into_iter();
+        let members = one_for_each_place(self.alike().collect(), &self.settings.id).into_iter();
         members.filter(|(member, _)| Some(&member.id) != without).map(candidate).collect()
     }
 
@@ -369,6 +369,7 @@ impl<S: Storage> PartitionedNode<S> {
             replicas: Vec::new(),
         };
         record.set_next_rules(self.settings.announced_rules());
+        record.set_certified(self.main.membership().me().certified());
         record.set_placed_as(self.placed_as.as_ref().map(NodeId::as_str));
         let mut gained = Vec::new();
         for (number, partition) in self.own.placement.partitions().iter().enumerate() {

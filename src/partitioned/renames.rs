@@ -6,16 +6,22 @@
 use std::collections::BTreeMap;
 
 use super::PartitionedNode;
-use crate::model::{Member, MemberState};
+use crate::model::{Member, MemberState, NodeId};
 use crate::storage::rows::own_place::PlaceRow;
 use crate::storage::{Batch, Storage, StorageError};
 
-/// Of the members with one place, keeps the one that takes it. The order stays.
-pub(super) fn one_for_each_place<'a, T>(mut members: Vec<(&'a Member, T)>) -> Vec<(&'a Member, T)> {
+/// Of the members with one place, keeps the one that takes it. The order stays. This node knows that it runs, so no copy of its disk
+/// displaces it.
+pub(super) fn one_for_each_place<'a, T>(
+    mut members: Vec<(&'a Member, T)>,
+    me: &NodeId,
+) -> Vec<(&'a Member, T)> {
     if members.iter().all(|(member, _)| member.placed_as().is_none()) {
         return members;
     }
-    let rank = |member: &'a Member| (member.state <= MemberState::Suspect, member.boot_count, &member.id);
+    let rank = |member: &'a Member| {
+        (member.id == *me, member.state <= MemberState::Suspect, member.boot_count, &member.id)
+    };
     let mut best = BTreeMap::new();
     for (member, _) in &members {
         let known = best.entry(place_of(member)).or_insert(rank(member));

@@ -70,6 +70,19 @@ fn pings_find_a_member_that_has_missed_a_revocation() {
 }
 
 #[test]
+fn a_revocation_covers_the_last_certificate_of_a_member_whatever_the_clocks_say() {
+    let issued = UNTIL.after(Duration::from_secs(7200));
+    let mut cluster = PartitionedCluster::with_rules("a b", 1, vec![rule("", 1, 2, None)]);
+    assert_eq!(cluster.ask('b', Request::SetCertified { issued }), Reply::Done);
+    run(&mut cluster, 2);
+    cluster.crash('b');
+    cluster.crash('a');
+    cluster.start('a');
+    assert_eq!(cluster.ask('a', revoke('b', false)), Reply::Done);
+    assert_eq!(cluster.node('a').revocations().until(&id('b')), Some(issued));
+}
+
+#[test]
 fn a_revoked_member_is_removed_unless_it_has_the_last_copy() {
     for (replicas, state) in [(2, None), (1, Some(MemberState::Alive))] {
         let mut cluster = PartitionedCluster::with_rules("a b", 1, vec![rule("", 8, replicas, None)]);
@@ -91,7 +104,9 @@ fn a_revocation_that_would_lock_nobody_out_is_refused() {
     let mut old = PartitionedCluster::new(1);
     old.earlier_release.insert('b');
     old.add('a', own.clone());
-    old.add('b', own);
+    old.add('b', own.clone());
+    old.add('c', own);
     run(&mut old, 10);
-    assert!(refusal(old.ask('a', revoke('b', false))).starts_with("a revocation needs cluster level 11"));
+    assert!(refusal(old.ask('a', revoke('c', false))).starts_with("b could not enforce a revocation"));
+    assert_eq!(old.ask('a', revoke('b', false)), Reply::Done);
 }

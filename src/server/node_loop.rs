@@ -36,8 +36,8 @@ pub(super) struct LoopParts {
     pub clock: SystemClock,
     pub network: TcpNetwork,
     pub envelopes: mpsc::Receiver<RequestEnvelope>,
-    /// Is notified whenever the node has been opened.
-    pub opened: Arc<Notify>,
+    /// Are notified whenever the node has been opened.
+    pub opened: Vec<Arc<Notify>>,
     pub progress: LoopProgress,
 }
 
@@ -74,7 +74,7 @@ impl LoopParts {
                 AssembledNode::open(engine, settings, config.placement_settings(), rng(), clock.now())?;
             chosen.get_or_init(|| config);
             reader.set(Some(disk));
-            opened.notify_one();
+            opened.iter().for_each(|listener| listener.notify_one());
             Ok(node)
         };
         let open_with_room = move |retries| match try_open(retries) {

@@ -54,6 +54,8 @@ pub(super) struct NodeCredentials {
     peers: Peers,
     tokens: Tokens,
     tls: Option<Tls>,
+    /// Is notified when the node may not know the date of its certificate: after a reload, and after it has been opened.
+    unannounced: Arc<Notify>,
 }
 
 impl NodeProcess {
@@ -95,6 +97,7 @@ impl NodeProcess {
         let (mailbox, envelopes) = mailbox();
         let storage_metrics = StorageMetrics::default();
         let opened = Arc::<Notify>::default();
+        let credentials = NodeCredentials::new(peers.clone(), tokens.clone(), tls.clone());
         let progress = LoopProgress::default();
         let parts = LoopParts {
             cluster: cluster.clone(),
@@ -103,7 +106,7 @@ impl NodeProcess {
             clock,
             network,
             envelopes,
-            opened: opened.clone(),
+            opened: vec![opened.clone(), credentials.unannounced.clone()],
             progress: progress.clone(),
         };
         let (running, of_run) = parts.start(config, notifier.clone())?;
@@ -146,7 +149,6 @@ impl NodeProcess {
         let serving = tokio::spawn(async {
             tokio::join!(server::serve(listener, router, options), OptionFuture::from(redis));
         });
-        let credentials = NodeCredentials { peers, tokens, tls };
         let has_next_rules = config.has_next_rules();
         Ok(NodeProcess { running, store, services, credentials, has_next_rules, progress, serving, stop })
     }
@@ -162,6 +164,12 @@ impl NodeProcess {
                 biased;
                 result = self.running.ended() => break Some(result.map(drop)),
                 () = stop.cancelled() => break None,
+                () = self.credentials.unannounced.notified() => {
+                    if let Some(issued) = self.credentials.tls.as_ref().and_then(Tls::issued) {
+                        // After a timeout, the loop still carries out the request.
+                        let _ = timeout(STEP_TIME_MAX, self.store.ask(Request::SetCertified { issued }, Duration::ZERO)).await;
+                    }
+                }
                 key = self.credentials.peers.new_key() => {
                     let request = Request::Rekey { secret: key.to_vec() };
                     // After a timeout, the loop still carries out the request.
@@ -195,6 +203,10 @@ impl NodeProcess {
 }
 
 impl NodeCredentials {
+    fn new(peers: Peers, tokens: Tokens, tls: Option<Tls>) -> NodeCredentials {
+        NodeCredentials { peers, tokens, tls, unannounced: Arc::default() }
+    }
+
     /// Reloads tokens, secrets and certificates. After an error, the old ones stay in use.
     pub fn reload(&self, config: &Config) {
         let tokens = config.tokens_file.as_deref().map(|path| self.tokens.reload(path));
@@ -212,7 +224,10 @@ impl NodeCredentials {
         match tls {
             None => {}
             // New connections use the new certificates.
-            Some(Ok(())) => self.peers.reconnect(),
+            Some(Ok(())) => {
+                self.peers.reconnect();
+                self.unannounced.notify_one();
+            }
             Some(Err(error)) => {
                 tracing::error!(
                     event = "certificates-not-reloaded",

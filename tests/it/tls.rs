@@ -91,10 +91,7 @@ fn a_revoked_node_stays_out_also_after_restarts_and_its_replacement_gets_in() {
     let a = node(folder, "a", "certs", None);
     let b = node(folder, "b", "certs", Some(a.port));
     let lost = node(folder, "lost", "certs", Some(a.port));
-    eventually("all have risen", || {
-        let status = text(&a, &["status"]);
-        status.contains("3 of 3 members") && status.contains("level    11")
-    });
+    eventually("all have met", || text(&a, &["status"]).contains("3 of 3 members"));
 
     assert_eq!(text(&a, &["members", "revoke", "lost"]), "revoked\n");
     assert_eq!(kv(folder, a.port, ca, &["members", "revoke", "losst"]).status.code(), Some(4));

@@ -186,6 +186,8 @@ pub(crate) struct PlacedDisk {
     pub replicas: BTreeMap<PartitionId, StoredReplica>,
     /// The members of the whole cluster that count as down. They still own partitions.
     pub down: Vec<NodeId>,
+    /// The former name from which the partitions of a cloned disk follow.
+    pub placed_as: Option<NodeId>,
 }
 
 /// Placement rules with their digest.
@@ -225,7 +227,8 @@ impl PlacedDisk {
         let members = rows::members(store)?.into_iter().map(|row| row.member);
         let down =
             members.filter(|member| member.state == MemberState::Down).map(|member| member.id).collect();
-        Ok(Some(PlacedDisk { rules: Arc::new(rules.into()), is_splitting, replicas, down }))
+        let placed_as = rows::PlaceRow::PlacedAs.load(store)?;
+        Ok(Some(PlacedDisk { rules: Arc::new(rules.into()), is_splitting, replicas, down, placed_as }))
     }
 }
 

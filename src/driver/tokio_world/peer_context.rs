@@ -20,7 +20,7 @@ use super::revoked::ShownCertificate;
 use super::tls::{NODE_DOMAIN, PeerCertificate, Tls};
 use crate::driver::{Clock, DurableNotifier};
 use crate::model::release::Release;
-use crate::model::{Address, Instant, Member, NodeId, RefusalReason, RefusedConnection};
+use crate::model::{Address, Instant, Member, NodeId, RefusalReason, RefusedConnection, WallTime};
 use crate::node::{Event, Level};
 use crate::protocol::identity::Belonging;
 use crate::protocol::identity::twins::KnownProcesses;
@@ -223,8 +223,13 @@ impl PeerContext {
             return Err(RefusedPeer::new(RefusalReason::NeedsCertificate, reason));
         };
         let watched = tls.revocations().watch(peer, certificate);
-        if watched.is_revoked() {
-            let reason = format!("node {peer} has shown a certificate from before its revocation");
+        if let Some(until) = watched.revoked_until().filter(|_| watched.is_revoked()) {
+            let text = |time: WallTime| crate::text::time(time.0).unwrap_or_default();
+            let reason = format!(
+                "the certificate of node {peer} is dated {}, and only one from after {} counts",
+                text(watched.issued),
+                text(until)
+            );
             return Err(RefusedPeer::new(RefusalReason::Revoked, reason));
         }
         if let Some(end) = expiry(certificate) {

@@ -43,6 +43,11 @@ impl SharedRevocations {
 }
 
 impl ShownCertificate {
+    /// The time up to which the certificates of its peer are revoked.
+    pub fn revoked_until(&self) -> Option<WallTime> {
+        self.revocations.0.read().expect("no holder panics").until(&self.peer)
+    }
+
     pub fn is_revoked(&self) -> bool {
         self.revocations.0.read().expect("no holder panics").covers(&self.peer, self.issued)
     }

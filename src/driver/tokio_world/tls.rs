@@ -120,6 +120,11 @@ impl Tls {
         self.keys().connect_offering(to, protocols, stream).await
     }
 
+    /// The time at which the certificate in use was issued.
+    pub(crate) fn issued(&self) -> Option<WallTime> {
+        super::expiry::issued(self.keys().chain.first()?)
+    }
+
     pub(super) fn revocations(&self) -> SharedRevocations {
         self.0.read().expect("nobody panics while holding it").revocations.clone()
     }

@@ -22,6 +22,16 @@ impl<S: Storage> Node<S> {
         self.reply_to_operator(id, revoked);
     }
 
+    /// Tells the members when this node's certificate was issued, so that any of them can revoke it.
+    pub(in crate::node) fn on_certified(&mut self, id: RequestId, issued: WallTime) {
+        if self.cx.membership.me().certified() != Some(issued) {
+            self.cx.membership.update_me(self.cx.now, |me| {
+                me.placement.get_or_insert_default().set_certified(Some(issued))
+            });
+        }
+        self.cx.out.reply(id, Reply::Done);
+    }
+
     fn remove_member(&mut self, member: &NodeId, force: bool) -> Result<(), String> {
         if !force && self.copies_only_from(member) {
             return Err(format!(

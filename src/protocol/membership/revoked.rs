@@ -3,6 +3,8 @@
 //! The member that takes an operator's command tells all others at once. A member that was away learns them with the next member table
 //! that it sends. They are a part of the table's digest, so pings find a member that has missed both.
 
+use itertools::Itertools;
+
 use super::*;
 use crate::model::{Feature, Revocations};
 use crate::protocol::outbox::Level;
@@ -37,7 +39,7 @@ impl Membership {
         &self.revoked.all
     }
 
-    /// Revokes the certificates of a node that were issued up to `until`. Without `force`, the node must have a record, because a
+    /// Revokes the certificates of a node that were issued up to `until`, and the one in its record. Without `force`, the node must have a record, because a
     /// misspelt name would leave the real one in.
     ///
     /// # Errors
@@ -55,17 +57,21 @@ impl Membership {
         if !force && !self.peers.contains_key(id) && !self.former_members().any(|former| former == id) {
             return Err(format!("{id} is not known as a member; check the name, or use force"));
         }
-        if !out.level.has(Feature::Revocations) {
+        // The level itself cannot rise while the lost node is a member.
+        let others = self.others().filter(|member| member.state <= MemberState::Down && member.id != *id);
+        let lagging = others.chain([&self.me]).filter(|member| !can_revoke(member));
+        let lagging = lagging.map(|member| &member.id).join(", ");
+        if !lagging.is_empty() {
             return Err(format!(
-                "a revocation needs cluster level {}; upgrade all members, and remove those that are down, as with \
-                 `reknit members remove {id} --force`",
-                Feature::Revocations.level()
+                "{lagging} could not enforce a revocation; upgrade these members or end their `max_cluster_level`, or remove them"
             ));
         }
         if self.revoked.all.until(id).is_none() && self.revoked.all.iter().len() >= Revocations::NODES_MAX {
             let limit = Revocations::NODES_MAX;
             return Err(format!("{limit} nodes are revoked already; replace the authority instead"));
         }
+        // The clock of this node, or that of the machine which has issued the certificate, may be wrong.
+        let until = self.member(id).and_then(Member::certified).map_or(until, |issued| issued.max(until));
         self.merge_revocations(&Revocations::from(vec![(id.clone(), until)]), out);
         for peer in self.reachable().iter().filter(|peer| *peer != id) {
             self.send_revocations(peer, out);
@@ -92,9 +98,7 @@ impl Membership {
     }
 
     pub(super) fn send_revocations(&self, to: &NodeId, out: &mut Outbox) {
-        let level = Feature::Revocations.level().number();
-        if !self.revoked.all.is_empty() && self.member(to).is_some_and(|member| member.protocol.max >= level)
-        {
+        if !self.revoked.all.is_empty() && self.member(to).is_some_and(can_revoke) {
             out.send(to, Message::Revocations(self.revoked.all.clone()));
         }
     }
@@ -113,4 +117,8 @@ impl Membership {
         self.gossip.forget_digest();
         true
     }
+}
+
+fn can_revoke(member: &Member) -> bool {
+    member.protocol.max >= Feature::Revocations.level().number()
 }

@@ -3,8 +3,9 @@
 use crate::model::NodeId;
 use crate::storage::{Batch, Read, StorageError, Table};
 
+/// One of these rows.
 #[derive(Clone, Copy, Debug)]
-pub(crate) enum PlaceRow {
+pub enum PlaceRow {
     /// The node that hands off its partitions in order to leave. A copy of its disk under another id stays.
     Leaving,
     /// The former name from which the partitions of a renamed node still follow.
@@ -24,14 +25,18 @@ impl PlaceRow {
     }
 
     /// Stores the id, or removes the row.
-    pub fn put(self, batch: &mut Batch, id: Option<&NodeId>) {
+    pub(crate) fn put(self, batch: &mut Batch, id: Option<&NodeId>) {
         match id {
             Some(id) => batch.put(Table::Meta, self.name(), id.as_str().as_bytes()),
             None => batch.remove(Table::Meta, self.name()),
         }
     }
 
-    pub fn load(self, store: &impl Read) -> Result<Option<NodeId>, StorageError> {
+    /// The id, if the row has one.
+    ///
+    /// # Errors
+    /// The disk failed.
+    pub fn load(self, store: &(impl Read + ?Sized)) -> Result<Option<NodeId>, StorageError> {
         let row = store.get(Table::Meta, self.name())?;
         Ok(row.and_then(|row| NodeId::new(std::str::from_utf8(&row).ok()?).ok()))
     }

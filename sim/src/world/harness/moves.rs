@@ -3,7 +3,9 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
-use reknit::internals::model::{Candidate, NodeId, PartitionId, Placement, Refusal, Reply, Request};
+use reknit::internals::model::{
+    Candidate, MemberPlacement, NodeId, PartitionId, Placement, Refusal, Reply, Request,
+};
 use reknit::internals::node::Event;
 use reknit::internals::node::rules::{RULES_DUE, StartRules, rules_for_start};
 use reknit::internals::partitioned::PlacementSettings;
@@ -145,12 +147,17 @@ impl Harness {
 
     fn candidates(&self, nodes: &[usize]) -> Vec<Candidate> {
         let staying = nodes.iter().map(|node| &self.nodes[*node]).filter(|node| !node.is_leaving);
-        let candidates = staying.map(|node| Candidate {
-            id: node.settings.id.clone(),
-            labels: node.placement.labels.clone(),
-            capacity: node.placement.capacity,
-        });
-        candidates.collect()
+        let candidate = |node: &SimNode| {
+            let mut record =
+                MemberPlacement { labels: node.placement.labels.clone(), ..MemberPlacement::default() };
+            record.set_placed_as(node.placed_as.as_ref().map(NodeId::as_str));
+            Candidate {
+                id: node.settings.id.clone(),
+                labels: record.labels,
+                capacity: node.placement.capacity,
+            }
+        };
+        staying.map(candidate).collect()
     }
 
     /// The last rules of the run.
@@ -180,6 +187,9 @@ impl Harness {
 
     /// Receives the disks of all nodes that [`Order::ReadDisks`] requested, and sees whether the cluster has settled.
     pub fn disks_read(&mut self, at: Duration, disks: Vec<Dump>) {
+        for (node, disk) in self.nodes.iter_mut().zip(&disks) {
+            node.placed_as = disk.placed.as_ref().and_then(|placed| placed.placed_as.clone());
+        }
         let judged = self.judged_nodes();
         let disks = disks.into_iter().enumerate().filter(|(node, _)| judged.contains(node));
         let running: BTreeMap<String, Dump> =

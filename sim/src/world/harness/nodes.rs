@@ -39,6 +39,8 @@ pub struct SimNode {
     pub(super) start_rules: Option<StartRules>,
     /// Whether the node hands off its partitions in order to leave.
     pub is_leaving: bool,
+    /// The former name from which its partitions follow, as its disk has last shown it.
+    pub placed_as: Option<reknit::internals::model::NodeId>,
     /// Whether it was asked to leave, and has no partitions to hand off.
     pub leaves_at_once: bool,
     /// Set if the node belongs to a restored copy of the cluster.
@@ -117,6 +119,7 @@ impl SimNode {
             rules_at_start: ClusterRules::default(),
             start_rules: None,
             is_leaving: false,
+            placed_as: None,
             leaves_at_once: false,
             copy: None,
             certificates: SimCertificates::default(),
