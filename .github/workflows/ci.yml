@@ -47,7 +47,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [interfaces, random, placement, dense, scenarios, long, actors, processes, releases, fuzz, counts, mutants]
+        part: [interfaces, random, placement, dense, scenarios, long, actors, processes, remedies, releases, fuzz, counts, mutants]
     steps:
       - uses: actions/checkout@v4
         with:
@@ -55,6 +55,9 @@ jobs:
           fetch-depth: 0
       - name: Install micromamba, for the programs from conda-forge
         uses: mamba-org/setup-micromamba@v2
+      - name: Allow user namespaces, which Ubuntu restricts
+        if: matrix.part == 'remedies'
+        run: sudo sysctl kernel.apparmor_restrict_unprivileged_userns=0
       - run: .ci/nightly ${{ matrix.part }}
       - name: Keep the inputs and runs that failed
         if: failure()
