@@ -79,7 +79,7 @@ def renew_authority(cluster: Cluster, left: int, words: str) -> None:
     b.reload()
 
 
-def create_anew(cluster: Cluster, node: Node, command: str = "reknit cert create") -> None:
+def create_anew(cluster: Cluster, node: Node, command: str) -> None:
     # The command replaces no file.
     for file in ("tls_certificate", "tls_key"):
         (cluster.folder / node.settings[file]).unlink()

@@ -17,7 +17,8 @@ DAMAGED = ITEMS[150]
 
 
 def resize(node: Node, size: int) -> None:
-    run("mount", "-o", f"remount,size={size}", node.disk)
+    # The present options name the owner as the host knows it, which the namespace refuses.
+    run("mount", "--options-mode=ignore", "-o", f"remount,size={size}", node.disk)
 
 
 def take_space(node: Node, left: int) -> None:

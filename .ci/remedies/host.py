@@ -22,9 +22,9 @@ def run(*command: str | Path, cwd: Path | None = None) -> str:
 
 
 def enter_namespaces() -> None:
-    """Starts the script again with its own network and mounts."""
+    """Starts the script again with its own network and mounts. No node outlives it, however it ends."""
     if ISOLATED not in os.environ:
-        command = ["unshare", "--map-root-user", "--mount", "--net", sys.executable, *sys.argv]
+        command = ["unshare", "--map-root-user", "--mount", "--net", "--pid", "--kill-child", sys.executable, *sys.argv]
         os.execvpe(command[0], command, os.environ | {ISOLATED: "1"})
 
 

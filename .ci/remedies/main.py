@@ -48,8 +48,9 @@ def check_coverage(cluster: Cluster) -> None:
     [node] = cluster.found("a")
     exported = {label for label, _ in node.labels()}
     covered = {it.label for it in CASES if it.label}
-    require(exported <= covered | set(WITHOUT_CASE), f"add cases for {sorted(exported - covered - set(WITHOUT_CASE))}")
-    require(covered | set(WITHOUT_CASE) <= exported, f"no node exports {sorted((covered | set(WITHOUT_CASE)) - exported)}")
+    known = covered | set(WITHOUT_CASE)
+    require(exported <= known, f"add cases for {sorted(exported - known)}")
+    require(known <= exported, f"no node exports {sorted(known - exported)}")
     for label, (_, test) in WITHOUT_CASE.items():
         file, name = test.split("::")
         require(label not in covered, f"{label} has a case, so take it out of WITHOUT_CASE")
@@ -101,7 +102,7 @@ def main() -> bool:
         if not found:
             parser.error(f"unknown or repeated case {word}; the cases are: {' '.join(cases)}")
         chosen += found
-    for name in [name for name in chosen if known[name].way == "release" and not arguments.old]:
+    for name in [name for name in chosen if name.endswith("/release") and not arguments.old]:
         print(f"{name:44} skipped: it needs --old")
         chosen.remove(name)
 

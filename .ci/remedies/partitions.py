@@ -33,8 +33,8 @@ def no_owner(cluster: Cluster) -> None:
 
 @case()
 def partitions_unserved(cluster: Cluster) -> None:
-    a, _ = cluster.found("ab", placement="=8x1")
-    cluster.members["b"].kill()
+    a, b = cluster.found("ab", placement="=8x1")
+    b.kill()
     name = cluster.expect(a, r"no node serves their partition: (\w+) has the data and is down")[1]
     cluster.members[name].start()
 

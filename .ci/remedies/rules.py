@@ -1,8 +1,9 @@
 """Members whose settings, rules or cluster levels differ."""
 
 import json
+from contextlib import suppress
 
-from cluster import FORMER_LEVEL, KEPT, Cluster, Node, case, wait_until
+from cluster import FORMER_LEVEL, KEPT, Cluster, Node, case, require, wait_until
 from nodes import Failure
 
 POLICY = "hits/=counter"
@@ -27,15 +28,15 @@ def further_rules(cluster: Cluster) -> None:
     b = cluster.create("b", placement=NEW)
     b.start()
     cluster.expect(b, r"settings of a; if it refuses them .*, give these to all members, or start it with an empty `data_dir`")
-    try:
+    with suppress(Failure):
         b.start(placement=FORMER)
-    except Failure:
-        if cluster.way == "all":
-            b.start(placement=NEW)
-            a.start(placement=NEW)
-        else:
-            b.empty_data_dir()
-            b.start()
+    require(b.process and b.process.returncode, "b does not refuse the settings of a")
+    if cluster.way == "all":
+        b.start(placement=NEW)
+        a.start(placement=NEW)
+    else:
+        b.empty_data_dir()
+        b.start()
 
 
 def join_early(cluster: Cluster, **new: str) -> list[Node]:
@@ -81,9 +82,9 @@ def early_policies(cluster: Cluster) -> None:
 
 @case("rules-wait", ways="restart remove")
 def rules_wait(cluster: Cluster) -> None:
-    a, _, c = cluster.found("abc")
+    a, b, c = cluster.found("abc")
     c.kill()
-    for node in (a, cluster.members["b"]):
+    for node in (a, b):
         node.start(policies=POLICY)
     cluster.expect(a, r"wait for c; .* or remove those that will not return")
     if cluster.way == "remove":
@@ -105,6 +106,7 @@ def rules_meet_a_misfit(cluster: Cluster) -> None:
         a.start(policies="")
     else:
         a.command("reknit del hits/a")
+        wait_until("the delete has reached b", lambda: "hits/a" not in b.command("reknit ls"))
         a.start()
         b.start(policies=POLICY)
 
@@ -128,10 +130,14 @@ def prefixes_differ(cluster: Cluster) -> None:
     a.start(majority_prefixes="locks/")
 
 
+def wait_for_rise(node: Node) -> None:
+    wait_until("the level has risen", lambda: json.loads(node.ask("GET", "/status"))["level"]["current"] > int(FORMER_LEVEL))
+
+
 @case("level-differs", ways="setting release")
 def level_too_low(cluster: Cluster) -> None:
     a, b = cluster.found("ab")
-    wait_until("the level has risen", lambda: json.loads(a.ask("GET", "/status"))["level"]["current"] > int(FORMER_LEVEL))
+    wait_for_rise(a)
     b.empty_data_dir()
     if cluster.way == "release" and cluster.old:
         b.program = cluster.old
@@ -151,7 +157,7 @@ def level_risen_alone(cluster: Cluster) -> None:
     c.stop()
     a.empty_data_dir()
     a.start(max_cluster_level="")
-    wait_until("the level has risen", lambda: json.loads(a.ask("GET", "/status"))["level"]["current"] > int(FORMER_LEVEL))
+    wait_for_rise(a)
     a.put("alone", "value")
     b.start()
     cluster.expect(b, r"a has risen to .* alone, .*; upgrade or remove these, or export the writes of a and start it with an empty")
