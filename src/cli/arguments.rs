@@ -351,7 +351,7 @@ pub enum CertCommand {
     Create {
         /// Names of the nodes
         #[arg(required = true, value_name = "NODE")]
-        nodes: Vec<String>,
+        names: Vec<String>,
         #[command(flatten)]
         files: CertFiles,
         /// Days for which the certificates are valid
@@ -362,7 +362,7 @@ pub enum CertCommand {
     Renew {
         /// Names of the nodes
         #[arg(required_unless_present = "authority", value_name = "NODE")]
-        nodes: Vec<String>,
+        names: Vec<String>,
         /// Extend the authority by ten years from now; the certificates that it has signed stay valid
         #[arg(long)]
         authority: bool,
@@ -376,7 +376,7 @@ pub enum CertCommand {
     Dev {
         /// Names of the nodes
         #[arg(required = true, value_name = "NODE")]
-        nodes: Vec<String>,
+        names: Vec<String>,
         #[command(flatten)]
         files: CertFiles,
     },
@@ -390,7 +390,7 @@ const CERTIFICATE_DAYS_MAX: i64 = 36_500;
 #[derive(Args)]
 pub struct CertFiles {
     /// Further host name or address of all named nodes, or with NODE=HOST of one; repeatable
-    #[arg(long = "host", value_name = "HOST", requires = "nodes")]
+    #[arg(long = "host", value_name = "HOST", requires = "names")]
     pub hosts: Vec<String>,
     /// Directory for the files
     #[arg(long, default_value = "certs", value_name = "DIRECTORY")]

@@ -35,14 +35,14 @@ const AUTHORITY_DAYS: u32 = 3650;
 pub(super) fn run(command: &CertCommand) -> Result<(), CliFailure> {
     let now = SystemClock::start().now().wall;
     match command {
-        CertCommand::Create { nodes, files, days } => {
-            CertificateOrder::new(nodes, files, *days, now)?.create()
+        CertCommand::Create { names, files, days } => {
+            CertificateOrder::new(names, files, *days, now)?.create()
         }
-        CertCommand::Dev { nodes, files } => {
-            CertificateOrder::new(nodes, files, AUTHORITY_DAYS, now)?.create()
+        CertCommand::Dev { names, files } => {
+            CertificateOrder::new(names, files, AUTHORITY_DAYS, now)?.create()
         }
-        CertCommand::Renew { nodes, authority, files, days } => {
-            CertificateOrder::new(nodes, files, *days, now)?.renew(*authority)
+        CertCommand::Renew { names, authority, files, days } => {
+            CertificateOrder::new(names, files, *days, now)?.renew(*authority)
         }
     }
 }

@@ -14,6 +14,16 @@ fn cert(directory: &Path, words: &str) -> Result<(), String> {
     run(&command).map_err(|failure| failure.to_string())
 }
 
+#[test]
+fn the_authority_is_renewed_without_a_node() {
+    let folder = tempfile::tempdir().unwrap();
+    cert(folder.path(), "create a").unwrap();
+    let before = [certificate(folder.path(), "ca"), certificate(folder.path(), "a")];
+    cert(folder.path(), "renew --authority").unwrap();
+    assert_ne!(certificate(folder.path(), "ca"), before[0]);
+    assert_eq!(certificate(folder.path(), "a"), before[1]);
+}
+
 fn write(directory: &Path, nodes: &[&str]) -> Result<(), String> {
     cert(directory, &format!("dev {}", nodes.join(" ")))
 }

@@ -57,7 +57,10 @@ fn size_text(bytes: u64) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::testing::partitions::id;
+
+    fn id(name: char) -> NodeId {
+        NodeId::new(&name.to_string()).unwrap()
+    }
 
     #[test]
     fn a_departure_needs_room_at_each_reachable_receiver() {

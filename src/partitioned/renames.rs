@@ -56,3 +56,7 @@ impl<S: Storage> PartitionedNode<S> {
         self.main.store_mut().apply(batch)
     }
 }
+
+#[cfg(test)]
+#[path = "renames_tests.rs"]
+mod tests;

@@ -162,8 +162,13 @@ impl<D: TestDisk> PartitionedCluster<D> {
 
     /// Adds a node with an empty disk, and starts it.
     pub fn add(&mut self, name: char, own: PlacementSettings) {
+        self.add_on(name, own, (self.new_disk)(name));
+    }
+
+    /// Adds a node with this disk, and starts it.
+    pub fn add_on(&mut self, name: char, own: PlacementSettings, disk: D) {
         self.own.insert(name, own);
-        self.off.insert(name, (self.new_disk)(name));
+        self.off.insert(name, disk);
         self.start(name);
     }
 

@@ -107,7 +107,7 @@ fn a_revoked_node_stays_out_also_after_restarts_and_its_replacement_gets_in() {
     assert!(!text(&b, &["members"]).contains("lost"));
 
     drop(lost);
-    assert!(command(folder, &["cert", "renew", "lost"]).status().unwrap().success());
+    assert!(command(folder, &["cert", "renew", "lost"]).output().unwrap().status.success());
     let replacement = node(folder, "lost", "certs", Some(b.port));
     eventually("the replacement has the data", || text(&replacement, &["get", "price"]) == "42");
 }

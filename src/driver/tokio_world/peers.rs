@@ -127,6 +127,7 @@ impl Peers {
     /// other members follow.
     pub fn join(&self, address: Address) {
         self.shared.change_identity(|it| it.wish = Some(address));
+        self.shared.registry().end_backoffs(Instant::now());
     }
 
     /// Gives the handshake the member table, so that it recognizes a seed node that has lost its disk.

@@ -51,6 +51,33 @@ fn a_certificate_that_peers_refuse_is_a_warning_at_the_start_and_an_error_on_rel
 }
 
 #[test]
+fn a_revoked_certificate_seals_nothing_and_does_not_displace_its_replacement() {
+    let folder = tempfile::tempdir().unwrap();
+    let ours = authority();
+    let [certificate, key, root] = ["a.pem", "a-key.pem", "ca.pem"].map(|name| folder.path().join(name));
+    std::fs::write(&root, ours.pem()).unwrap();
+    let [mut stolen, mut replacement, mut receiver] = [2001, 2003, 2003].map(|year| {
+        let mut params = CertificateParams::new(["shop.node.reknit".to_owned()]).unwrap();
+        params.not_before = date_time_ymd(year, 1, 1);
+        let pair = KeyPair::generate().unwrap();
+        std::fs::write(&certificate, params.signed_by(&pair, &ours).unwrap().pem()).unwrap();
+        std::fs::write(&key, pair.serialize_pem()).unwrap();
+        Tls::read(&certificate, &key, &root).unwrap()
+    });
+    let shop = NodeId::new("shop").unwrap();
+    assert!(receiver.check(&shop, b"text", &stolen.seal(b"text", true)));
+
+    let until = WallTime(date_time_ymd(2002, 1, 1).unix_timestamp() as u64 * 1000);
+    receiver.revocations().set(&vec![(shop.clone(), until)].into());
+    assert!(!receiver.check(&shop, b"text", &stolen.seal(b"text", false)));
+
+    receiver.reload(&certificate, &key, &root).unwrap();
+    assert!(receiver.check(&shop, b"text", &replacement.seal(b"text", true)));
+    assert!(!receiver.check(&shop, b"text", &stolen.seal(b"text", true)));
+    assert!(receiver.check(&shop, b"text", &replacement.seal(b"text", false)));
+}
+
+#[test]
 fn only_the_certificate_of_a_node_seals_its_packets() {
     let (folder, ours, other) = (tempfile::tempdir().unwrap(), authority(), authority());
     let [certificate, key, root] = ["a.pem", "a-key.pem", "ca.pem"].map(|name| folder.path().join(name));

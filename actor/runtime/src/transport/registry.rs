@@ -328,6 +328,14 @@ impl<D: Dialect> Registry<D> {
         route.queue.clear()
     }
 
+    /// Lets the next frame to each address dial at once, because an operator may have ended the cause of a refusal.
+    pub fn end_backoffs(&mut self, now: Instant) {
+        for route in self.routes.values_mut() {
+            route.retry_at = now;
+            route.backoff = BACKOFF_MIN;
+        }
+    }
+
     /// Remembers why an attempt to connect to `dialed` failed. Returns whether the attempt before it has ended in another way.
     pub fn remember_failure(&mut self, dialed: &Address, failed: DialFailure, reason: &str) -> bool {
         let Some(route) = self.routes.get_mut(dialed).filter(|route| route.peer.is_none()) else {
