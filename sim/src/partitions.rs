@@ -35,6 +35,8 @@ pub mod scenarios {
         "nobody_hears_the_farewell",
         "new_nodes_meet_each_other_first",
         "leaves_after_a_long_handoff",
+        "departure_survives_a_restart",
+        "departure_needs_room",
         "vote_among_the_owners",
         "disk_full_during_a_move",
         "import_with_gaps",

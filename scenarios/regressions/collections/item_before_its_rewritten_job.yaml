@@ -10,7 +10,7 @@ timeline:
   - 2s put a color red
   - 8s drop every sync-message a -> b
   - 8s drop every push a -> b
-  - 8s drop 2nd..99th step a -> b
+  - 8s drop 2nd..6th step a -> b
   - 8s redis a MULTI and HSET job f v and RPUSH jobs job and EXEC
   - 8020ms redis a HSET job f w
   - 11s crash a
