@@ -5,14 +5,14 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use itertools::Itertools;
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Deserializer, Serialize};
 
 use super::member::NodeId;
 use super::time::WallTime;
 
 /// For each revoked node, the time up to which its certificates were issued. Cheap to clone.
-#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
-#[serde(from = "Vec<(NodeId, WallTime)>", into = "Vec<(NodeId, WallTime)>")]
+#[derive(Clone, PartialEq, Eq, Debug, Default, Serialize)]
+#[serde(into = "Vec<(NodeId, WallTime)>")]
 pub struct Revocations(Arc<BTreeMap<NodeId, WallTime>>);
 
 impl Revocations {
@@ -65,6 +65,17 @@ impl FromIterator<(NodeId, WallTime)> for Revocations {
     }
 }
 
+/// Each message has one encoding, so the nodes must be in order.
+impl<'de> Deserialize<'de> for Revocations {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Revocations, D::Error> {
+        let sent = Vec::<(NodeId, WallTime)>::deserialize(deserializer)?;
+        if sent.len() > Revocations::MERGED_MAX || !sent.is_sorted_by(|one, next| one.0 < next.0) {
+            return Err(serde::de::Error::custom("too many revocations, or not in order"));
+        }
+        Ok(sent.into())
+    }
+}
+
 impl From<Vec<(NodeId, WallTime)>> for Revocations {
     fn from(revoked: Vec<(NodeId, WallTime)>) -> Revocations {
         revoked.into_iter().collect()
@@ -93,6 +104,17 @@ mod tests {
         assert_eq!([0, 20, 21].map(|issued| both.covers(&node(1), WallTime(issued))), [true, true, false]);
         assert!(!both.covers(&node(2), WallTime(0)));
         assert_ne!(early.digest(), late.digest());
+    }
+
+    #[test]
+    fn only_revocations_in_order_are_read() {
+        for (sent, is_read) in [
+            (r#"[["a", 2], ["b", 1]]"#, true),
+            (r#"[["b", 1], ["a", 2]]"#, false),
+            (r#"[["a", 1], ["a", 2]]"#, false),
+        ] {
+            assert_eq!(serde_json::from_str::<Revocations>(sent).is_ok(), is_read, "{sent}");
+        }
     }
 
     #[test]
