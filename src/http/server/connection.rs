@@ -216,13 +216,16 @@ impl<H: RequestHandler> ClientConnection<H> {
 async fn accept_tls(
     stream: TcpStream,
     tls: &Tls,
-    mut first_bytes: Option<FirstBytes>,
+    first_bytes: Option<FirstBytes>,
     remote: SocketAddr,
 ) -> Option<TlsStream<TcpStream>> {
-    if let Some(first_bytes) = first_bytes.take_if(|first_bytes| first_bytes.is_plain_peer()) {
-        first_bytes.refuse_plain_peer(stream).await;
-        return None;
-    }
+    let first_bytes = match first_bytes {
+        Some(first_bytes) if first_bytes.is_plain_peer() => {
+            first_bytes.refuse_plain_peer(stream).await;
+            return None;
+        }
+        other => other,
+    };
     let accepted = tls.accept(stream).await;
     if let Err(error) = &accepted {
         tracing::debug!(%remote, "TLS handshake failed: {error}");

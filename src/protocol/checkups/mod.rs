@@ -220,7 +220,8 @@ impl Checkups {
 
     /// Tells all members if the number of repairs of this node has changed.
     pub fn set_repairs<S>(&mut self, cx: &Context<S>, count: u8) {
-        if std::mem::replace(&mut self.repairs, count) != count {
+        if self.repairs != count {
+            self.repairs = count;
             self.announce(cx);
         }
     }

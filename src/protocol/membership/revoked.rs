@@ -21,8 +21,9 @@ impl RevokedNodes {
     }
 
     pub fn save(&mut self, batch: &mut Batch) {
-        if std::mem::take(&mut self.is_unsaved) {
+        if self.is_unsaved {
             rows::revocations::put(batch, &self.all);
+            self.is_unsaved = false;
         }
     }
 }
@@ -39,8 +40,8 @@ impl Membership {
         &self.revoked.all
     }
 
-    /// Revokes the certificates of a node that were issued up to `until`, and the one in its record. Without `force`, the node must have a record, because a
-    /// misspelt name would leave the real one in.
+    /// Revokes the certificates of a node that were issued up to `until`, and the one in its record. Without `force`, the node must
+    /// have a record, because a misspelt name would leave the real one in.
     ///
     /// # Errors
     /// The node is unknown or is this one, too many are revoked, or some members could not follow.
