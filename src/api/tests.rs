@@ -289,7 +289,7 @@ async fn metrics_count_responses_by_route_and_include_the_node() {
         &format!("reknit_dots_seen {}", dots_of_one_write()),
         "reknit_members{state=\"alive\"} 2",
         "reknit_members{state=\"down\"} 0",
-        "reknit_member_down{member=\"node2\"} 0",
+        &format!("reknit_member_down{{member=\"{}\"}} 0", placed::peer()),
     ] {
         assert!(text.lines().any(|found| found == line), "{line} is not in\n{text}");
     }
