@@ -28,6 +28,7 @@ mod replies;
 mod requests;
 mod servers;
 mod spreading;
+mod strangers;
 mod upkeep;
 mod upkeep_timers;
 mod watcher_table;

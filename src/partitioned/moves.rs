@@ -46,13 +46,14 @@ pub(super) struct ReplicaSurroundings {
     /// The other nodes that may hold keys of the partition, once this node knows its cluster.
     holders: Option<Vec<NodeId>>,
     is_holder_away: bool,
+    strangers: Vec<NodeId>,
     may_found: bool,
     /// Whether the replica begins to serve alone.
     founds: bool,
 }
 
 impl ReplicaSurroundings {
-    fn tell<S: Storage>(self, now: Now, node: &mut Node<S>) {
+    fn tell<S: Storage>(self, now: Now, node: &mut Node<S>) -> Result<(), StorageError> {
         let digest = xxh3_64(format!("{:?}", self.owners).as_bytes());
         let is_losing = !self.owners.contains(node.id());
         node.set_owners(digest, is_losing.then(|| self.owners.into_iter().collect()));
@@ -64,6 +65,7 @@ impl ReplicaSurroundings {
         if self.founds {
             node.found_quorum(now);
         }
+        node.set_strangers(now, self.strangers)
     }
 }
 
@@ -279,10 +281,7 @@ impl<S: Storage> PartitionedNode<S> {
                 (self.surroundings(number, &others, &apart), self.gone_members(partition, &others));
             if around.founds || self.held[&partition].told.as_ref() != Some(&around) {
                 self.held.get_mut(&partition).expect("just looked").told = Some(around.clone());
-                self.run(partition, |node| {
-                    around.tell(now, node);
-                    Ok(())
-                })?;
+                self.run(partition, |node| around.tell(now, node))?;
             }
             for id in gone {
                 self.deliver_here(now, partition, Request::Remove { id, force: true }, Recipient::Nobody)?;
@@ -320,6 +319,7 @@ impl<S: Storage> PartitionedNode<S> {
                 .then(|| others.iter().map(|(id, ..)| id).chain(apart).cloned().collect()),
             is_holder_away: !self.knows_members
                 || !others.iter().map(|(id, ..)| id).chain(apart).all(is_reachable),
+            strangers: self.strangers_of(partition, others),
             may_found,
             founds: may_found && is_alone && self.replica_state(partition) == ReplicaState::Filling,
         }

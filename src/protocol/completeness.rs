@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! Empty ── seeks data ──▶ Copying ── caught up ──▶ Complete ◀── caught up ── Resyncing
-//!   └────────── stores a first version ──────────▶    └── a resync leaves gaps ──▶
+//!   └────────── stores a first version ──────────▶    └───── finds gaps ─────────▶
 //! ```
 //!
 //! A replica that is copying or resyncing calls no key absent, joins no quorum and confirms no departure. It collects garbage only
@@ -22,7 +22,7 @@ pub(crate) enum Completeness {
     /// It has no data, and knows of none.
     Empty = 1,
     Copying = 2,
-    /// A resync has removed values whose successors may not have arrived.
+    /// A resync has removed values whose successors may not have arrived, or the replica has begun apart from other ones.
     Resyncing = 3,
 }
 
@@ -31,7 +31,8 @@ pub(crate) enum ReplicaEvent {
     /// A peer has data, or may have some and is away or unknown.
     MetData,
     StoredVersion,
-    ResyncLeftGaps,
+    /// A resync has left gaps, or a node that this replica has never met serves its partition.
+    FoundGaps,
     /// It has read the log of a peer that vouches, or those of all members.
     CaughtUp {
         has_data: bool,
@@ -46,11 +47,11 @@ impl Completeness {
         Some(match (self, event) {
             (Self::Empty, ReplicaEvent::MetData) => Self::Copying,
             (Self::Empty, ReplicaEvent::StoredVersion) => Self::Complete,
-            (Self::Empty | Self::Complete, ReplicaEvent::ResyncLeftGaps) => Self::Resyncing,
+            (Self::Empty | Self::Complete, ReplicaEvent::FoundGaps) => Self::Resyncing,
             (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: true }) => Self::Complete,
             (Self::Copying | Self::Resyncing, ReplicaEvent::CaughtUp { has_data: false }) => Self::Empty,
             // The replica has data, or catches up already.
-            (_, ReplicaEvent::MetData | ReplicaEvent::ResyncLeftGaps) => self,
+            (_, ReplicaEvent::MetData | ReplicaEvent::FoundGaps) => self,
             (_, ReplicaEvent::StoredVersion | ReplicaEvent::CaughtUp { .. }) => return None,
         })
     }

@@ -8,7 +8,7 @@ use crate::storage::memory::{Memory, Tables};
 fn only_these_events_change_the_state() {
     use ReplicaEvent::*;
     let events =
-        [MetData, StoredVersion, ResyncLeftGaps, CaughtUp { has_data: true }, CaughtUp { has_data: false }];
+        [MetData, StoredVersion, FoundGaps, CaughtUp { has_data: true }, CaughtUp { has_data: false }];
     let row = |state: Completeness| format!("{state:?}: {:?}\n", events.map(|event| state.after(event)));
     expect![[r#"
         Complete: [Some(Complete), None, Some(Resyncing), None, None]

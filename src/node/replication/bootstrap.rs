@@ -127,6 +127,21 @@ impl<S: Storage> Node<S> {
         };
     }
 
+    /// Sets the nodes that serve the partition apart from this replica. It lacks their keys until it has caught up.
+    pub(crate) fn set_strangers(&mut self, now: Now, strangers: Vec<NodeId>) -> Result<(), StorageError> {
+        self.replication.strangers = strangers;
+        if !self.has_strangers() {
+            return Ok(());
+        }
+        self.cx.now = now;
+        self.cx.replica.on_event(ReplicaEvent::FoundGaps);
+        self.follow_state()
+    }
+
+    fn has_strangers(&self) -> bool {
+        self.replication.strangers.iter().any(|id| self.cx.membership.member(id).is_none())
+    }
+
     /// Sets which streams this replica may use until it has its first data. Ignored if it had data before.
     pub fn limit_bootstrap(&mut self, streams: BootstrapStreams) {
         if matches!(self.state(), Completeness::Empty | Completeness::Copying) {
@@ -290,13 +305,15 @@ impl<S: Storage> Node<S> {
             let own = OwnCopy { state: self.cx.replica.state(), has_met_data: work.has_met_data };
             told.is_some_and(|told| catch_up_rules::log_suffices(told, own, is_reference))
         });
-        if is_resync_running {
+        let has_strangers = self.has_strangers();
+        if is_resync_running || has_strangers {
             self.replication.pulls.read_anew();
         } else if !has_sufficient_log {
             self.ask_for_logs(work, &peers, is_due);
         }
         catch_up_rules::has_caught_up(ReadLogs {
             is_resync_running,
+            has_strangers,
             has_sufficient_log,
             knows_sources: sources.is_some() && !self.awaits_seeds() && !self.is_barred_from_quorum(),
             has_all_logs: peers.iter().all(|peer| self.replication.pulls.end_of_log(peer).is_some()),

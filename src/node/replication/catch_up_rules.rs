@@ -54,6 +54,8 @@ pub(super) fn log_suffices(told: Testimony, own: OwnCopy, is_reference: bool) ->
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct ReadLogs {
     pub is_resync_running: bool,
+    /// A node serves the partition of which neither this replica nor its peers have heard.
+    pub has_strangers: bool,
     /// One of them [suffices](log_suffices).
     pub has_sufficient_log: bool,
     /// It knows all members that may hold data.
@@ -65,6 +67,10 @@ pub(super) struct ReadLogs {
 pub(super) fn has_caught_up(read: ReadLogs) -> bool {
     // A running resync may still remove values whose successors are in those logs.
     if read.is_resync_running {
+        return false;
+    }
+    // The peers may have begun apart from that node, too.
+    if read.has_strangers {
         return false;
     }
     let has_asked_all = read.knows_sources && read.has_all_logs;
@@ -168,6 +174,7 @@ mod tests {
         for (read, expected) in [
             (ReadLogs { has_sufficient_log: true, ..none }, true),
             (ReadLogs { has_sufficient_log: true, is_resync_running: true, ..none }, false),
+            (ReadLogs { has_sufficient_log: true, has_strangers: true, ..none }, false),
             (ReadLogs { knows_sources: true, ..none }, false),
             (ReadLogs { has_all_logs: true, ..none }, false),
             (ReadLogs { knows_sources: true, has_all_logs: true, ..none }, true),

@@ -31,6 +31,8 @@ pub(super) struct ReplicationPart {
     /// Set while the replica may lack keys.
     catch_up: Option<bootstrap::CatchUp>,
     stand_in: bootstrap::StandIn,
+    /// Nodes that serve the partition, and of which this replica had no record when its node last looked.
+    strangers: Vec<NodeId>,
     lag: lag::Lag,
     progress: progress::ProgressWatch,
 }
@@ -46,6 +48,7 @@ impl ReplicationPart {
             pulls,
             catch_up,
             stand_in: bootstrap::StandIn::Unneeded,
+            strangers: Vec::new(),
             lag,
             progress: progress::ProgressWatch::new(now.mono, replica),
         }

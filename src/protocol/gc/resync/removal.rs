@@ -111,7 +111,7 @@ impl Removal {
                 let may_be_replaced = cx.replica.policy(&key).keeps_concurrent()
                     || !evidence::is_deleted(&cx.store, &key, version.stamp)?;
                 if may_be_replaced && !version.tombstone {
-                    cx.replica.on_event(ReplicaEvent::ResyncLeftGaps);
+                    cx.replica.on_event(ReplicaEvent::FoundGaps);
                 }
                 self.removed += 1;
             }
