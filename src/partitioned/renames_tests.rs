@@ -1,6 +1,6 @@
 use std::time::Duration;
 
-use crate::model::{NodeId, Reply, Request};
+use crate::model::{MemberState, NodeId, Reply, Request};
 use crate::testing::partitions::{PartitionedCluster, id, rule};
 
 fn owners(cluster: &mut PartitionedCluster) -> Vec<Vec<NodeId>> {
@@ -44,4 +44,30 @@ fn a_copy_beside_its_running_original_takes_a_place_of_its_own() {
     cluster.add_on('d', own, copy);
     cluster.run(Duration::from_secs(30));
     assert_eq!(owners(&mut cluster), owners(&mut cluster_of("a b c d")));
+}
+
+#[test]
+fn an_outdated_copy_does_not_replace_its_stopped_original() {
+    let mut cluster = PartitionedCluster::with_rules("a b", 1, vec![rule("", 8, 1, None)]);
+    let keys = Vec::from_iter((0..24).map(|number| format!("k{number}")));
+    let write = |cluster: &mut PartitionedCluster, value| {
+        keys.iter().for_each(|key| drop(cluster.put('a', key, value)));
+        cluster.crash('b');
+    };
+    write(&mut cluster, "old");
+    let copy = cluster.backup('b');
+    cluster.start('b');
+    cluster.run(Duration::from_secs(5));
+    write(&mut cluster, "new");
+
+    let own = cluster.own_mut('b').clone();
+    cluster.add_on('c', own, copy);
+    cluster.run(Duration::from_secs(60));
+
+    assert_eq!(cluster.node('a').main.membership().member(&id('b')).unwrap().state, MemberState::Down);
+    let found = Vec::from_iter(keys.iter().map(|key| cluster.get('a', key)));
+    assert!(found.iter().all(|value| value != "old" && value != "-"), "{found:?}");
+    cluster.start('b');
+    cluster.run(Duration::from_secs(30));
+    keys.iter().for_each(|key| assert_eq!(cluster.get('c', key), "new"));
 }

@@ -519,12 +519,12 @@ fn a_full_table_keeps_the_latest_removed_members_in_any_order() {
 
 #[test]
 fn an_old_name_of_a_renamed_node_leaves_unless_somebody_answers() {
-    let known = ["b", "c"].map(|name| record(name, 1, 0, MemberState::Alive)).to_vec();
+    let known = ["b", "c"].map(|name| record(name, 0, 0, MemberState::Alive)).to_vec();
     let mut table = load(known).with_old_names(vec![id("b"), id("c")]);
 
     live(&mut table, 900);
     assert_eq!(table.in_states(&[MemberState::Suspect]), [id("b"), id("c")]);
-    table.merge(at(900), record("c", 1, 1, MemberState::Alive), &mut Outbox::default());
+    table.merge(at(900), record("c", 0, 1, MemberState::Alive), &mut Outbox::default());
     table.on_heard(at(900), &id("c"), &mut Outbox::default());
     live(&mut table, 8_000);
 
