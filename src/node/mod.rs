@@ -59,7 +59,7 @@ use crate::storage::rows::{self};
 use crate::storage::{Batch, Storage, StorageError};
 pub use clients::ORIGINS_MAX;
 pub use gossip::LEAVE_PATIENCE;
-pub(crate) use gossip::{CANCELLED, NOT_LEAVING, check_has_not_left};
+pub(crate) use gossip::{CANCELLED, NOT_LEAVING, RESUMED, check_has_not_left};
 pub(crate) use partition::HostState;
 #[doc(hidden)]
 pub use pulse::Pulse;
@@ -231,6 +231,7 @@ impl<S: Storage> Node<S> {
         node.plan_scrub();
         node.seek_cluster_if_new()?;
         node.follow_state()?;
+        node.resume_leaving()?;
         Ok(node)
     }
 
@@ -334,6 +335,7 @@ impl<S: Storage> Node<S> {
         self.conflicts.save(&mut batch);
         self.follow_progress(&mut batch);
         self.save_identity(&mut batch);
+        self.save_departure(&mut batch);
         if batch.is_empty() { Ok(()) } else { self.cx.store.apply(batch) }
     }
 

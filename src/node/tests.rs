@@ -131,3 +131,31 @@ fn a_node_leaves_only_after_another_one_has_all_its_data() {
 
     assert_eq!(cluster.get('a', "k"), "red");
 }
+
+#[test]
+fn a_departure_without_placement_rules_survives_a_restart_until_it_is_cancelled() {
+    use crate::model::{MemberState, Reply, Request};
+    for is_cancelled in [false, true] {
+        let mut cluster = Cluster::new("a b", 9);
+        cluster.run(std::time::Duration::from_secs(20));
+        cluster.partition("a | b");
+        cluster.put('b', "k", "red");
+        cluster.begin('b', Request::Leave { force: true });
+        cluster.run(std::time::Duration::from_millis(100));
+        cluster.crash('b');
+        cluster.start('b');
+        assert!(cluster.node('b').is_leaving());
+        if is_cancelled {
+            assert_eq!(cluster.ask('b', Request::Stay), Reply::Done);
+            cluster.crash('b');
+            cluster.start('b');
+        }
+
+        cluster.heal();
+        cluster.run(std::time::Duration::from_secs(5));
+
+        let expected = if is_cancelled { MemberState::Alive } else { MemberState::Left };
+        assert_eq!(cluster.node('b').membership().me().state, expected);
+        assert_eq!(cluster.get('a', "k"), "red");
+    }
+}

@@ -17,7 +17,7 @@ use crate::model::{
     Feature, Instant, Labels, Member, MemberPlacement, MemberState, Mode, NodeId, Now, PartitionId,
     PlacementRule, Refusal, ReplicaState, Reply, Request,
 };
-use crate::node::{CANCELLED, LEAVE_PATIENCE, Level, NOT_LEAVING};
+use crate::node::{CANCELLED, LEAVE_PATIENCE, Level, NOT_LEAVING, RESUMED};
 use crate::protocol::Message;
 use crate::protocol::questions::OpenQuestion;
 use crate::storage::partition::PartitionReader;
@@ -91,8 +91,7 @@ impl<S: Storage> PartitionedNode<S> {
                 .cancel_leaving(now, format!("{leaver} was leaving; this node has another name, and stays"));
         }
         self.leaving = Some(LeavingCluster { has_begun: true, ..self.new_departure(now) });
-        let text = "this node goes on leaving its cluster; `reknit members leave --cancel` keeps it";
-        self.report(Level::Warn, "leave-resumed", text.into());
+        self.report(Level::Warn, "leave-resumed", RESUMED.into());
         Ok(())
     }
 

@@ -6,17 +6,20 @@
 //! The node asks with a random number, and a node that is leaving itself does not repeat that number. A member that confirms can
 //! therefore only begin to leave later, and then needs confirmations for this data, too. So the data survives any number of
 //! departures at the same moment.
+//!
+//! A departure is stored, and goes on after a restart, but without force: the peers may only be starting, too.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{DotSet, Instant, MemberState, Mode, NodeId, Refusal, Reply, RequestId};
+use crate::model::{DotSet, Feature, Instant, MemberState, Mode, NodeId, Refusal, Reply, RequestId};
 use crate::node::timers::NodeTimer;
 use crate::node::{Level, Node};
 use crate::protocol::questions::{self, OpenQuestion};
-use crate::storage::{Read, Storage, StorageError, rows};
+use crate::storage::rows::own_place::PlaceRow;
+use crate::storage::{Batch, Read, Storage, StorageError, rows};
 
 /// Maximum time that a leaving node waits for a majority to have all of its data.
 pub const LEAVE_PATIENCE: Duration = Duration::from_secs(10);
@@ -25,6 +28,9 @@ const ANSWER_PAUSE: Duration = Duration::from_millis(10);
 
 /// The answer to a request to leave that an operator has cancelled.
 pub(crate) const CANCELLED: &str = "an operator has cancelled the departure, so this node stays";
+/// The event of a start that finds a stored departure.
+pub(crate) const RESUMED: &str =
+    "this node goes on leaving its cluster; `reknit members leave --cancel` keeps it";
 /// The answer to a request to stay that has nothing to cancel.
 pub(crate) const NOT_LEAVING: &str = "this node is not leaving; send the request to the node that is";
 
@@ -99,11 +105,48 @@ impl<S: Storage> Node<S> {
 
     /// Refuses further writes, and leaves once a majority has all of this node's data.
     pub(in crate::node) fn begin_leaving(&mut self, id: RequestId, force: bool) {
-        let (now, before) = (self.cx.now, self.cx.membership.me().mode);
+        let leaving = self.departure();
+        leaving.asked_by.push(id);
+        leaving.is_forced |= force;
+    }
+
+    /// Continues the departure that the last process has begun. A copy of its disk under another id stays.
+    pub(in crate::node) fn resume_leaving(&mut self) -> Result<(), StorageError> {
+        if !self.stores_departure() {
+            return Ok(());
+        }
+        let leaver = PlaceRow::Leaving.load(&self.cx.store)?;
+        self.gossip.is_leaving_stored = leaver.is_some();
+        if leaver.as_ref() == Some(&self.settings.id) {
+            self.departure();
+            self.timers[NodeTimer::Leaving] = Some(self.cx.now.mono);
+            self.cx.out.event(Level::Warn, "leave-resumed", RESUMED.into());
+        }
+        Ok(())
+    }
+
+    pub(in crate::node) fn save_departure(&mut self, batch: &mut Batch) {
+        let is_kept = self.gossip.leaving.is_some() && self.stores_departure();
+        if is_kept != self.gossip.is_leaving_stored {
+            PlaceRow::Leaving.put(batch, is_kept.then_some(&self.settings.id));
+            self.gossip.is_leaving_stored = is_kept;
+        }
+    }
+
+    /// A node with placement rules stores its departure before it hands off its partitions.
+    fn stores_departure(&self) -> bool {
+        let is_whole_node = self.settings.placement == 0 && !self.settings.is_partition;
+        is_whole_node && self.cluster_level().has(Feature::StoredDepartures)
+    }
+
+    /// The running departure, which begins if there is none.
+    fn departure(&mut self) -> &mut Leaving {
+        let now = self.cx.now;
+        let before = self.cx.membership.me().mode;
         if before != Mode::Draining {
             self.cx.membership.update_me(now, |me| me.mode = Mode::Draining);
         }
-        let leaving = self.gossip.leaving.get_or_insert_with(|| Leaving {
+        self.gossip.leaving.get_or_insert_with(|| Leaving {
             asked_by: Vec::new(),
             is_forced: false,
             began: now.mono,
@@ -111,9 +154,7 @@ impl<S: Storage> Node<S> {
             before,
             question: None,
             rounds: OpenQuestion::new(now.mono),
-        });
-        leaving.asked_by.push(id);
-        leaving.is_forced |= force;
+        })
     }
 
     /// Cancels the departure for an operator.

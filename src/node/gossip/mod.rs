@@ -9,7 +9,7 @@ mod removal;
 
 pub use self::departure::LEAVE_PATIENCE;
 use self::departure::Leaving;
-pub(crate) use self::departure::{CANCELLED, NOT_LEAVING, check_has_not_left};
+pub(crate) use self::departure::{CANCELLED, NOT_LEAVING, RESUMED, check_has_not_left};
 use crate::model::notice::Notice;
 use crate::model::{Member, NodeId, Now, Reply, Request, RequestId, Timing, WallTime};
 use crate::node::{Node, is_due};
@@ -39,6 +39,7 @@ pub(super) struct GossipPart {
     /// The requests that wait while the node listens.
     held: Vec<(RequestId, Request)>,
     leaving: Option<Leaving>,
+    is_leaving_stored: bool,
     handoff: Handoff,
 }
 
@@ -61,6 +62,7 @@ impl GossipPart {
             quorum_join: QuorumJoin::new(now, timing),
             held: Vec::new(),
             leaving,
+            is_leaving_stored: false,
             handoff,
         }
     }

@@ -1,4 +1,4 @@
-//! The rows of [`Table::Meta`] with a node's place among the owners of partitions. Each holds a node id. A restore leaves them out.
+//! The rows of [`Table::Meta`] with a node's place among the members and the owners of partitions. Each holds a node id. A restore leaves them out.
 
 use crate::model::NodeId;
 use crate::storage::{Batch, Read, StorageError, Table};
@@ -6,7 +6,7 @@ use crate::storage::{Batch, Read, StorageError, Table};
 /// One of these rows.
 #[derive(Clone, Copy, Debug)]
 pub enum PlaceRow {
-    /// The node that hands off its partitions in order to leave. A copy of its disk under another id stays.
+    /// The node that is leaving its cluster. A copy of its disk under another id stays.
     Leaving,
     /// The former name from which the partitions of a renamed node still follow.
     PlacedAs,
