@@ -79,14 +79,6 @@ def renew_authority(cluster: Cluster, left: int, words: str) -> None:
     b.reload()
 
 
-def create_anew(cluster: Cluster, node: Node, command: str) -> None:
-    # The command replaces no file.
-    for file in ("tls_certificate", "tls_key"):
-        (cluster.folder / node.settings[file]).unlink()
-    node.command(f"{command} {node.name}")
-    node.reload()
-
-
 @case("peers-need-tls")
 def peers_need_tls(cluster: Cluster) -> None:
     a, b = found_with_tls(cluster)
@@ -100,7 +92,11 @@ def certificate_name(cluster: Cluster) -> None:
     a, b = found_with_tls(cluster)
     issue(cluster, "b", hosts="DNS:printer.node.reknit,IP:127.0.0.1")
     b.start()
-    create_anew(cluster, b, cluster.expect(a, r"the certificate of b lacks the name .* as from `(.*)`, and reload it")[1])
+    command = cluster.expect(a, r"the certificate of b lacks the name .* as from `(.*) NODE` once the old ones are deleted, and reload it")[1]
+    for file in ("tls_certificate", "tls_key"):
+        (cluster.folder / b.settings[file]).unlink()
+    b.command(f"{command} b")
+    b.reload()
 
 
 @case("certificate-invalid")
@@ -108,7 +104,9 @@ def certificate_invalid(cluster: Cluster) -> None:
     a, b = found_with_tls(cluster)
     issue(cluster, "b", usages="codeSigning")
     b.start()
-    create_anew(cluster, b, cluster.expect(a, r"the certificate of b is unfit .* as from `(.*)`, and reload it")[1])
+    command = cluster.expect(a, r"the certificate of b is unfit .* as from `(.*) NODE`, and reload it")[1]
+    b.command(f"{command} b")
+    b.reload()
 
 
 @case("unknown-authority")

@@ -47,6 +47,19 @@ def cluster_unmet(cluster: Cluster) -> None:
     a.start()
 
 
+@case(ways="start remove")
+def seed_unreachable(cluster: Cluster) -> None:
+    a, b = cluster.found("ab")
+    c = cluster.create("c")
+    b.start(seed_nodes=f"{a.address},{c.address}")
+    cluster.expect(b, rf"cannot reach seed node {c.address}: .*; start it, or take it out of `seed_nodes` and restart this node")
+    if cluster.way == "start":
+        c.start()
+    else:
+        del cluster.members["c"]
+        b.start(seed_nodes=a.address)
+
+
 @case("backup-member-unmet")
 def backup_member_unmet(cluster: Cluster) -> None:
     a, b = cluster.found("ab")

@@ -97,7 +97,10 @@ pub fn judge(status: &Status, members: &[MemberView], around: &Surroundings, now
             .map(|text| (HealthLevel::Degraded, text.clone())),
     );
     for UnreachableSeed { address, reason } in &around.seeds {
-        found.note(HealthLevel::Degraded, format!("cannot reach seed node {address}: {reason}"));
+        let text = format!(
+            "cannot reach seed node {address}: {reason}; start it, or take it out of `seed_nodes` and restart this node"
+        );
+        found.note(HealthLevel::Degraded, text);
     }
     let (alive, count) = (status.alive_count, status.member_count);
     if alive * 2 <= count && count > 1 {

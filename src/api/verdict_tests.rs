@@ -148,7 +148,8 @@ fn a_single_node_is_healthy_unless_it_cannot_reach_its_seeds() {
 
     assert_eq!((alone.level, alone.text.as_str()), (HealthLevel::Healthy, "healthy: a single node"));
     assert_eq!(lost.level, HealthLevel::Degraded);
-    assert_eq!(lost.problems, ["cannot reach seed node b:1: connection refused"]);
+    let remedy = "start it, or take it out of `seed_nodes` and restart this node";
+    assert_eq!(lost.problems, [format!("cannot reach seed node b:1: connection refused; {remedy}")]);
 }
 
 #[test]

@@ -120,8 +120,8 @@ fn explanation(reason: RefusalReason, refuser: &str, refused: &str) -> String {
              give all nodes the same `cluster_secret`, or certificates, and restart them"
         ),
         RefusalReason::NeedsCertificate => format!(
-            "the certificate of {refused} lacks the name NODE_ID.node.reknit; give it one for its `node_id`, as from \
-             `reknit cert create`, and reload it with SIGHUP"
+            "the certificate of {refused} lacks the name NODE_ID.node.reknit; replace its two files with those for its \
+             `node_id`, as from `reknit cert create NODE` once the old ones are deleted, and reload it with SIGHUP"
         ),
         RefusalReason::NeedsTls => format!(
             "only {refuser} uses TLS; give {refused} `tls_certificate`, `tls_key` and the same `tls_authority`, and restart it"
@@ -140,7 +140,7 @@ fn explanation(reason: RefusalReason, refuser: &str, refused: &str) -> String {
         ),
         RefusalReason::CertificateInvalid => format!(
             "the certificate of {refused} is unfit for a node; give it one with the usages serverAuth and clientAuth, as from \
-             `reknit cert create`, and reload it with SIGHUP"
+             `reknit cert renew NODE`, and reload it with SIGHUP"
         ),
         RefusalReason::Revoked => format!(
             "the certificate of {refused} is revoked; if that machine is in the right hands, give it a new one, as from \
