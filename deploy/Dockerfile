@@ -5,11 +5,13 @@ COPY . .
 ARG SOURCE_COMMIT
 RUN cargo rustc --profile production --locked -p reknit --bin reknit -- -C target-feature=+crt-static \
     && install -D target/production/reknit /image/bin/reknit \
+    && deploy/package /image/bin/reknit /image/licences \
     && mkdir /image/empty
 
 # The program is static, so the image needs nothing else.
 FROM scratch
 COPY --from=build /image/bin /usr/local/bin
+COPY --from=build /image/licences /usr/local/share/doc/reknit
 COPY --from=build --chown=10001:10001 /image/empty /data
 COPY --from=build --chown=10001:10001 /image/empty /tmp
 USER 10001:10001
