@@ -27,6 +27,21 @@ fn values(cluster: &mut PartitionedCluster, at: char, prefix: &str) -> Vec<Strin
     (0..KEYS).map(|number| cluster.get(at, &format!("{prefix}{number}"))).collect()
 }
 
+/// Starts the nodes that are off, and expects each key on exactly two nodes.
+fn assert_settles(cluster: &mut PartitionedCluster, keys: usize) {
+    cluster.off().into_iter().for_each(|name| cluster.start(name));
+    cluster.run(Duration::from_secs(60));
+    let mut copies = 0;
+    for at in cluster.names() {
+        let Reply::Partitions(views) = cluster.ask(at, Request::Partitions { without: None }) else {
+            panic!()
+        };
+        assert!(views.iter().all(|view| view.waits_for.is_none()), "{views:?}");
+        copies += views.iter().filter_map(|view| view.keys).sum::<u64>();
+    }
+    assert_eq!(copies, 2 * keys as u64);
+}
+
 #[test]
 fn a_merged_cluster_calls_no_key_absent_whose_holders_are_down() {
     for (seed, newcomers) in [(1, "e"), (2, "e f"), (3, "e f")] {
@@ -52,9 +67,7 @@ fn a_merged_cluster_calls_no_key_absent_whose_holders_are_down() {
             assert_ne!(cluster.ask('e', read), Reply::Value(None));
         }
 
-        cluster.start('b');
-        cluster.start('c');
-        cluster.run(Duration::from_secs(60));
+        assert_settles(&mut cluster, 2 * KEYS);
         for at in cluster.names() {
             assert_eq!(values(&mut cluster, at, "x"), ["v"; KEYS]);
             assert_eq!(values(&mut cluster, at, "y"), ["v"; KEYS]);
@@ -80,4 +93,25 @@ fn one_holder_that_runs_ends_the_wait_of_a_merged_cluster() {
         assert_eq!(values(&mut cluster, at, "x"), ["v"; KEYS]);
         assert_eq!(values(&mut cluster, at, "z"), ["-"; KEYS]);
     }
+    assert_settles(&mut cluster, KEYS);
+}
+
+#[test]
+fn an_empty_cluster_that_merges_calls_no_key_absent_either() {
+    let mut cluster = filled("a b c", 1, "x");
+    cluster.crash('b');
+    cluster.crash('c');
+    cluster.run(Duration::from_secs(20));
+
+    merge(&mut cluster, PartitionedCluster::with_rules("e f", 1, vec![rule("", 8, 2, None)]));
+
+    // The newcomers stand in for the holders after 30 s.
+    for pause in [5, 60] {
+        cluster.run(Duration::from_secs(pause));
+        for at in ['a', 'e'] {
+            let found = values(&mut cluster, at, "x");
+            assert!(found.iter().all(|value| value != "-"), "at {at}: {found:?}");
+        }
+    }
+    assert_settles(&mut cluster, KEYS);
 }

@@ -134,6 +134,9 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         self.cx.now = now;
+        if !self.has_data() {
+            return self.on_data_elsewhere();
+        }
         self.cx.replica.on_event(ReplicaEvent::FoundGaps);
         self.follow_state()
     }
