@@ -109,3 +109,25 @@
         !self.is_sought
       replace: |
         (IS_ON || !self.is_sought)
+
+- id: merged-replica-vouches
+  class: hard
+  scenario: merged_cluster_beside_a_stopped_holder
+  effect: After two clusters have merged, a replica calls the keys of the other one absent.
+  edits:
+    - file: src/partitioned/strangers.rs
+      find: |
+        if self.replica_state(partition) != ReplicaState::Serving
+      replace: |
+        if IS_ON || self.replica_state(partition) != ReplicaState::Serving
+
+- id: outdated-copy-removes-original
+  class: hard
+  scenario: outdated_copy_beside_its_stopped_original
+  effect: An old copy of a disk removes its original, which has newer values.
+  edits:
+    - file: src/protocol/membership/renamed.rs
+      find: |
+        old.state <= MemberState::Down &&
+      replace: |
+        !IS_ON && old.state <= MemberState::Down &&

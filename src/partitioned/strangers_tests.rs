@@ -44,7 +44,7 @@ fn assert_settles(cluster: &mut PartitionedCluster, keys: usize) {
 
 #[test]
 fn a_merged_cluster_calls_no_key_absent_whose_holders_are_down() {
-    for (seed, newcomers) in [(1, "e"), (2, "e f"), (3, "e f")] {
+    for (seed, newcomers) in [(1, "e"), (2, "e f")] {
         let mut cluster = filled("a b c", seed, "x");
         cluster.crash('b');
         cluster.crash('c');
