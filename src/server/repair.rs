@@ -129,27 +129,37 @@ fn repair(config: &Config) -> Result<bool, StorageError> {
     let examined = Engine::examine(data_dir, &mut log_progress("looking for damage"))?;
     let faults = describe(data_dir, &examined);
     if let Some(faults) = &faults {
-        let facts = facts_of(config, &examined);
-        let check = |facts| refusal(facts).map_or(Ok(()), |reason| Err(refused(data_dir, faults, reason)));
-        check(facts)?;
-        tracing::warn!(event = "store-damaged", "{faults}; writing a new file with all that is sound");
-        let accept = |mended: &MendedStore| {
-            check(RepairFacts { harm: mended.harm, harm_to_partitions: mended.harm_to_partitions, ..facts })
-        };
-        let repaired =
-            Engine::repair(data_dir, config.memory, &mut log_progress("saving the sound rows"), accept);
-        let mended = repaired.map_err(|error| match error {
-            // The node would wait for room, and read all data again for each attempt.
-            StorageError::Full(_) => {
-                refused(data_dir, faults, "a repair needs room for a second copy of the data")
-            }
-            error => error,
-        })?;
-        log_result(data_dir, &mended);
+        mend(config, &examined, faults)?;
     }
     // Mostly, there is no such note.
     let _ = Engine::set_suspect(data_dir, false);
     Ok(faults.is_some())
+}
+
+fn mend(config: &Config, examined: &ExaminedStore, faults: &str) -> Result<(), StorageError> {
+    let data_dir = &config.data_dir;
+    let facts = facts_of(config, examined);
+    let check = |facts| refusal(facts).map_or(Ok(()), |reason| Err(refused(data_dir, faults, reason)));
+    check(facts)?;
+    tracing::warn!(event = "store-damaged", "{faults}; repairing the store");
+    if Engine::correct_pages(data_dir, examined)? {
+        log_result(data_dir, "wrote the corrected pages back, and nothing is lost");
+        return Ok(());
+    }
+    let accept = |mended: &MendedStore| {
+        check(RepairFacts { harm: mended.harm, harm_to_partitions: mended.harm_to_partitions, ..facts })
+    };
+    let repaired =
+        Engine::repair(data_dir, config.memory, &mut log_progress("saving the sound rows"), accept);
+    let mended = repaired.map_err(|error| match error {
+        // The node would wait for room, and read all data again for each attempt.
+        StorageError::Full(_) => {
+            refused(data_dir, faults, "a repair needs room for a second copy of the data")
+        }
+        error => error,
+    })?;
+    log_result(data_dir, &saved_text(&mended));
+    Ok(())
 }
 
 fn facts_of(config: &Config, examined: &ExaminedStore) -> RepairFacts {
@@ -198,19 +208,18 @@ fn way_out(data_dir: &Path) -> String {
     format!("restore a backup, or save all that is sound with `reknit check {folder} --salvage NEW_DIR`")
 }
 
-fn log_result(data_dir: &Path, mended: &MendedStore) {
+fn saved_text(mended: &MendedStore) -> String {
     let rest = match mended.harm {
         Harm::None => "nothing is lost".to_owned(),
         Harm::NamedKeys => format!("fetching {} lost ones from the other members", mended.lost),
         Harm::UnknownKeys => "comparing all of them with another member".to_owned(),
     };
-    let aside = Engine::set_aside(data_dir).map(|file| file.path).unwrap_or_default();
-    tracing::warn!(
-        event = "store-repaired",
-        "saved {} records, and {rest}; check the disk, and delete {}",
-        mended.records,
-        aside.display()
-    );
+    format!("saved {} records in a new file, and {rest}", mended.records)
+}
+
+fn log_result(data_dir: &Path, result: &str) {
+    let aside = Engine::set_aside(data_dir).map(|file| format!(", and delete {}", file.path.display()));
+    tracing::warn!(event = "store-repaired", "{result}; check the disk{}", aside.unwrap_or_default());
 }
 
 fn log_progress(work: &'static str) -> impl FnMut(u64) {

@@ -1,6 +1,7 @@
 //! A real node whose file has a damaged page.
 
 use std::fs;
+use std::os::unix::fs::MetadataExt;
 use std::path::Path;
 
 use serde_json::json;
@@ -70,22 +71,24 @@ fn check(folder: &Path, arguments: &[&str]) -> (Option<i32>, String) {
 }
 
 #[test]
-fn a_lone_node_corrects_a_flipped_bit() {
+fn a_lone_node_corrects_a_flipped_bit_in_place_and_the_next_one_in_a_new_file() {
     let folder = tempfile::tempdir().unwrap();
     let mut node = restored_node(&folder);
-    stop(&mut node);
-    let damaged = damage(&folder, |page, at| page[at] ^= 4);
+    let inode = || fs::metadata(folder.path().join(FILE)).unwrap().ino();
+    for (number, is_same_file) in [(1, true), (2, false)] {
+        stop(&mut node);
+        let damaged = damage(&folder, |page, at| page[at] ^= 4);
+        let before = inode();
 
-    let node = Server::start(
-        folder.path(),
-        node.http.port,
-        &["--port", &node.http.port.to_string(), "--node-id", "restored"],
-    );
+        let port = node.http.port;
+        node = Server::start(folder.path(), port, &["--port", &port.to_string(), "--node-id", "restored"]);
 
-    eventually("all keys are right", || failing_keys(&node) == 0);
-    assert!(node.log().contains("nothing is lost"), "{}", node.log());
-    let aside = fs::read(folder.path().join(format!("{FILE}.damaged-1"))).unwrap();
-    assert!(aside.len() >= damaged.len());
+        eventually("all keys are right", || failing_keys(&node) == 0);
+        assert!(node.log().contains("nothing is lost"), "{}", node.log());
+        assert_eq!(inode() == before, is_same_file);
+        let aside = fs::read(folder.path().join(format!("{FILE}.damaged-{number}"))).unwrap();
+        assert_eq!(aside.len() < damaged.len(), is_same_file);
+    }
 }
 
 #[test]

@@ -38,6 +38,8 @@ pub(crate) struct StoreDamage {
     pub is_of_earlier_format: bool,
     /// No file has a later turn.
     pub(super) last_turn: u64,
+    /// The right content of each page with one flipped bit, by its position.
+    pub(super) corrected_pages: BTreeMap<u64, Vec<u8>>,
 }
 
 impl StoreDamage {
@@ -395,6 +397,9 @@ impl RemainsReader<'_> {
         let is_mended = self.tried_pages <= MENDED_PAGES_MAX && flipped_bit::mend(&mut bytes, is_sound);
         let fault = if is_mended { "has one flipped bit, so nothing is lost" } else { "fails its checksum" };
         self.note(FILE, &format!("{place} {fault}"));
+        if is_mended {
+            self.damage.corrected_pages.insert(link.position, bytes.clone());
+        }
         Ok(is_mended.then_some(bytes))
     }
 

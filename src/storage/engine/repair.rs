@@ -5,6 +5,8 @@ use std::io;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use redb::StorageBackend;
+
 use super::Engine;
 use super::directory::{Directory, FILE, LOCK};
 use super::errors::{broken, name_it};
@@ -14,12 +16,13 @@ use super::open::{check_vacant, create, open_held};
 use super::place::Place;
 use super::rebuild::{RowCopy, fill};
 use super::remains::{self, StoreDamage};
+use super::thin_file::{ThinFile, is_thin};
 use crate::model::Member;
 use crate::storage::memory::Memory;
 use crate::storage::mending::MendedStore;
 use crate::storage::{Batch, RowChange, StorageError, Table, rows};
 
-/// The damaged file keeps this name, with the number of repairs in a row.
+/// The damaged file keeps this name, or a list of its corrected pages gets it, with the number of repairs in a row.
 const SET_ASIDE: &str = "reknit.redb.damaged-";
 /// An empty file: a run has met damage, so the next start must look for it before it serves.
 const SUSPECT: &str = "reknit.suspect";
@@ -72,6 +75,35 @@ impl Engine {
         })
     }
 
+    /// Writes back the pages with one flipped bit, if they are all of the damage. Returns whether that has repaired the store.
+    ///
+    /// Each sector is right or as before after a crash. A second repair in a row needs a new file, because the bit may be stuck.
+    pub(crate) fn correct_pages(data_dir: &Path, examined: &ExaminedStore) -> Result<bool, StorageError> {
+        let damage = &examined.damage;
+        if damage.corrected_pages.len() != damage.fault_count || examined.recent_repairs > 0 {
+            return Ok(false);
+        }
+        let directory = Directory::lock(data_dir)?;
+        let file = directory.file().map_err(broken)?;
+        if !is_thin(&file).map_err(broken)? {
+            return Ok(false);
+        }
+        let file = ThinFile::open(file).map_err(broken)?;
+        for (position, page) in &damage.corrected_pages {
+            file.write(*position, page).map_err(broken)?;
+        }
+        file.sync_data().map_err(broken)?;
+        drop(file);
+        if open_held(&UnchangedDirectory(data_dir), MemoryShares::DEFAULT).is_err() {
+            return Ok(false);
+        }
+        remove_set_aside(data_dir)?;
+        let list = damage.faults.join("\n") + "\n";
+        // A full disk may have no room for it, and must not stop a node whose store is sound.
+        let _ = std::fs::write(data_dir.join(format!("{SET_ASIDE}1")), list);
+        Ok(true)
+    }
+
     /// Replaces the store in `data_dir` by one with its sound rows, if `accept` agrees. The damaged file takes the place of
     /// that of the repair before.
     pub(crate) fn repair(
@@ -82,9 +114,7 @@ impl Engine {
     ) -> Result<MendedStore, StorageError> {
         let (directory, number) = (Directory::lock(data_dir)?, recent_repairs(data_dir) + 1);
         // The new file needs its room.
-        Engine::set_aside(data_dir)
-            .map_or(Ok(()), |earlier| std::fs::remove_file(earlier.path))
-            .map_err(broken)?;
+        remove_set_aside(data_dir)?;
         create(&directory, MemoryShares(memory), |new| {
             let (damage, mended) = fill(new, &UnchangedDirectory(data_dir), progress)?;
             accept(&mended)?;
@@ -140,6 +170,10 @@ impl Engine {
             Some(SetAsideFile { path: file.path(), number })
         })
     }
+}
+
+fn remove_set_aside(data_dir: &Path) -> Result<(), StorageError> {
+    Engine::set_aside(data_dir).map_or(Ok(()), |earlier| std::fs::remove_file(earlier.path)).map_err(broken)
 }
 
 /// The times of the last writes to both files tell for how long the present one was in use.
