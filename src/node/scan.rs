@@ -26,7 +26,7 @@ pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>,
     needed_records(store, query, RecordNeed::ALL)
 }
 
-/// Like [`records`], but may leave out what the reader does not need.
+/// Like [`records`], but may leave out what the reader does not need. Only a reader of all rows gets the old edits of histories.
 pub(crate) fn needed_records(
     store: &dyn Read,
     query: &RecordQuery,
@@ -40,7 +40,10 @@ pub(crate) fn needed_records(
     let (mut found, mut bytes, mut passed) = (Vec::new(), 0, 0);
     while found.len() < limit {
         let Some((key, record)) = rows.next().transpose()? else { return Ok((found, true)) };
-        let record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
+        let mut record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
+        if need == RecordNeed::ALL && record.versions().len() > 1 && rows::has_shelf(store, &key)? {
+            record = rows::record(store, &key)?;
+        }
         let is_dead = |now| matches!(record.versions(), [only] if !only.is_live_at(now));
         if passed < limit && need.live_at.is_some_and(is_dead) {
             passed += 1;

@@ -47,7 +47,7 @@ impl Store {
         // `seen` is read first: a parent that arrives in between must not look as if it could no longer arrive.
         let seen =
             self.snapshot(|disk| rows::dot_set(&PartitionReader::new(disk, partition), Table::Seen))?;
-        let row = self.row(key).await?;
+        let row = self.whole_row(key).await?;
         let read = move |_: &Store| {
             let versions = row.versions();
             let dag = history::dag(versions, &seen);

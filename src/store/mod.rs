@@ -122,7 +122,8 @@ pub(crate) use tokens::{TokensError, hash as token_hash};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
 pub(crate) use transaction::{Collection, ElementNeed, ElementRange, KeyTransaction, RemoteCaller};
 pub(crate) use transfer::{
-    BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
+    BackupHead, BackupRequest, BackupSize, ExportPiece, ExportRest, Unpacked, decode_causality,
+    encode_causality, unpack_format_1,
 };
 #[cfg(feature = "server")]
 pub(crate) use unsent::{UnsentPosition, UnsentWrite};

@@ -225,7 +225,11 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
                     record = crate::collections::fill_head(disk, &key, record, millis)?;
                 }
                 let is_passed = self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes()));
-                self.take(KeyRow::new(key, record, policies, millis))?;
+                let mut row = KeyRow::new(key, record, policies, millis);
+                if self.span.has_old_edits() && !self.is_full {
+                    row.add_old_edits(disk)?;
+                }
+                self.take(row)?;
                 self.is_full |= self.rows.is_multiple_of(BATCH) && !has_time();
                 if is_passed || self.following.is_some() {
                     break;

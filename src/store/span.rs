@@ -17,6 +17,7 @@ pub(crate) struct KeySpan {
     is_live: bool,
     folds: bool,
     has_values: bool,
+    has_old_edits: bool,
 }
 
 /// A place between keys. A scan continues after it.
@@ -37,6 +38,7 @@ impl KeySpan {
             is_live: false,
             folds: false,
             has_values: true,
+            has_old_edits: false,
         }
     }
 
@@ -69,6 +71,15 @@ impl KeySpan {
     /// Lets a scan show large values as empty.
     pub fn without_values(self) -> KeySpan {
         KeySpan { has_values: false, ..self }
+    }
+
+    /// Lets a scan read the old edits of histories. Other scans may leave them out.
+    pub(super) fn with_old_edits(self) -> KeySpan {
+        KeySpan { has_old_edits: true, ..self }
+    }
+
+    pub(super) fn has_old_edits(&self) -> bool {
+        self.has_old_edits
     }
 
     pub(super) fn need(&self, millis: u64) -> RecordNeed {

@@ -39,7 +39,8 @@ impl FollowedKeys<'_> {
                 break;
             }
             versions.extend(record.versions().iter().map(|version| (version.dot, key.clone())));
-            if !record.is_sound() || versions.len() > versions_max {
+            let lacks_old_edits = record.versions().len() > 1 && rows::has_shelf(store, &key)?;
+            if !record.is_sound() || lacks_old_edits || versions.len() > versions_max {
                 return Ok(None);
             }
         }

@@ -1,11 +1,13 @@
 //! Reads many records in key order, with little memory. It can pass over dead rows and leave large values unread.
+//!
+//! Of a history, it yields the [recent](super::recent) versions. Readers of the old edits take these in [pieces](super::RowPieces).
 
 use std::ops::{Bound, RangeBounds};
 
 use bytes::Bytes;
 
 use super::outlook::RowLife;
-use super::{Record, apart, chunks_in, damaged, decode_stored, quarantine};
+use super::{Record, apart, chunks_in, damaged, quarantine, shelf};
 use crate::model::{Key, Version};
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
@@ -16,7 +18,7 @@ const PAGE_BYTES_MAX: usize = 256 << 10;
 const CHUNKS_MAX: usize = 32;
 
 /// The part of the records that a reader needs.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RecordNeed {
     /// Keys without a value at this hybrid time may be left out.
     pub live_at: Option<u64>,
@@ -124,7 +126,7 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             true => {
                 apart::decode(self.store, &key, &bytes.into(), |head| self.need.has_values && is_live(head))?
             }
-            false => decode_stored(self.store, &key, bytes.into())?,
+            false => shelf::decode_recent(self.store, &key, bytes.into())?,
         };
         self.dead += if record.versions().iter().any(is_live) { -1 } else { 1 };
         Ok(Some((key, record)))
