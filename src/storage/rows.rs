@@ -17,6 +17,7 @@ pub(crate) mod late;
 mod log;
 mod loose;
 mod member;
+pub(crate) mod merged_walk;
 mod outline;
 pub(crate) mod outlook;
 pub(crate) mod next_rules;
@@ -411,7 +412,11 @@ fn listed(store: &(impl Read + ?Sized), key: &Key, dots: Vec<Dot>) -> Result<Rec
 }
 
 /// Reads a version from [`Table::Versions`]; `None` if it is not there or corrupt.
-fn version_apart(store: &(impl Read + ?Sized), key: &Key, dot: Dot) -> Result<Option<Version>, StorageError> {
+pub(crate) fn version_apart(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    dot: Dot,
+) -> Result<Option<Version>, StorageError> {
     let Some(bytes) = store.get(Table::Versions, &place_apart(key, dot))? else { return Ok(None) };
     decode_apart(store, key, dot, bytes)
 }
