@@ -96,7 +96,7 @@ pub(crate) use error::{Cause, Detour};
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
 pub(crate) use held_marks::HeldMark;
-pub(crate) use history::{HistoryStep, KeyHistory};
+pub(crate) use history::{HistoryNeed, HistoryStep, KeyHistory};
 pub(crate) use holders::HolderSearch;
 pub(crate) use holds::{HoldWait, KeyHold};
 pub(crate) use key_edit::{LiveValue, NumberIncrement};
