@@ -116,7 +116,8 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<Reply, StorageError> {
         let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
         let (after, prefix) = change_filter::split(after);
-        let followed = FollowedKeys { prefix, passed_max: PASSED_ENTRIES_MAX.div_ceil(after.len().max(1)) };
+        let passed_max = PASSED_ENTRIES_MAX.div_ceil(after.len().max(1));
+        let followed = FollowedKeys { prefix, passed_max, has_records: true };
         for (partition, after) in after {
             if keys_max > 0 && (keys == 0 || bytes == 0) {
                 all.push(replies::unread(*partition, after.clone()));

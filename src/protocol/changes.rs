@@ -22,6 +22,7 @@
 //!
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
+mod adoption;
 mod late;
 mod prefix_log;
 
@@ -216,7 +217,7 @@ pub(crate) fn look_at(
             passed += usize::from(!is_followed);
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if is_followed && (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
-                let mut record = rows::recent(store, &entry.key)?;
+                let mut record = keys.record(store, &entry.key)?;
                 if has_quarantine {
                     record = rows::unless_outdated(store, &entry.key, record)?;
                 }

@@ -333,7 +333,8 @@ fn a_small_prefix_costs_its_own_keys_and_a_step_passes_a_bounded_number_of_other
         disk.take(&format!("{prefix}/{seq}"), seq, Dot { origin: Origin(1), seq });
     }
     let of = |prefix: &[u8], passed_max| {
-        let (keys, rows) = follow(&disk, &mut start.clone(), WIDE, FollowedKeys { prefix, passed_max });
+        let (keys, rows) =
+            follow(&disk, &mut start.clone(), WIDE, FollowedKeys { prefix, passed_max, has_records: true });
         (keys.len(), rows)
     };
     assert!(matches!(of(b"few/", 10_000), (2, ..40)), "{:?}", of(b"few/", 10_000));
@@ -358,10 +359,44 @@ proptest! {
             }
             let mut expected = follow(&disk, &mut all, WIDE, FollowedKeys::ALL).0;
             expected.retain(|key| key.as_bytes().starts_with(b"k3"));
-            let keys = FollowedKeys { prefix: b"k3", passed_max };
+            let keys = FollowedKeys { prefix: b"k3", passed_max, has_records: true };
             prop_assert_eq!(follow(&disk, &mut own, StepBounds { keys_max, ..WIDE }, keys).0, expected);
             prop_assert_eq!(&own, &all);
         }
+    }
+}
+
+#[test]
+fn a_client_adopts_only_the_cursor_that_it_would_get_itself() {
+    let mut disk = Disk::new(1);
+    let mut other = Disk::new(2);
+    disk.take("a", 1, dot(1, 1));
+    other.take("a", 1, dot(1, 1));
+    let own = now(&disk.store).unwrap();
+    disk.take("b", 2, dot(1, 2));
+    disk.take("c", 3, dot(1, 3));
+    let later = disk.step(&own, WIDE).cursor;
+    let midway = disk.step(&own, StepBounds { keys_max: 1, ..WIDE }).cursor;
+    let changed = |change: fn(&mut KnownChanges)| {
+        let mut cursor = own.clone();
+        change(cursor.known.as_mut().unwrap());
+        cursor
+    };
+
+    assert!(own.may_adopt(&later));
+    assert!(!later.may_adopt(&own) && !own.may_adopt(&midway) && !midway.may_adopt(&later));
+    let unfit = [
+        now(&other.store).unwrap(),
+        ChangeCursor { known: None, ..own.clone() },
+        changed(|known| known.told = DotSet::default()),
+        changed(|known| known.late = known.told.clone()),
+        changed(|known| {
+            known.told.insert(dot(2, 1));
+            known.maybe.insert(dot(2, 1));
+        }),
+    ];
+    for cursor in unfit {
+        assert!(!cursor.may_adopt(&later), "{cursor:?}");
     }
 }
 
