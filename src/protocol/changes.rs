@@ -23,12 +23,14 @@
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
 mod adoption;
+mod key_pass;
 mod late;
 mod prefix_log;
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
+use self::key_pass::KeyPass;
 use self::late::Untold;
 pub(crate) use self::prefix_log::FollowedKeys;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
@@ -157,6 +159,19 @@ pub struct ChangeStep {
 /// # Errors
 /// Only when the disk is broken.
 pub(crate) fn look_at(
+    store: &dyn Read,
+    cursor: &ChangeCursor,
+    bounds: StepBounds,
+    keys: FollowedKeys<'_>,
+) -> Result<Look, StorageError> {
+    match KeyPass::of(store, cursor, keys)? {
+        Some(pass) => pass.look(store, cursor, bounds, keys),
+        None => look_in_log(store, cursor, bounds, keys),
+    }
+}
+
+/// Like [`look_at`], in the order of the log.
+fn look_in_log(
     store: &dyn Read,
     cursor: &ChangeCursor,
     bounds: StepBounds,
