@@ -23,7 +23,7 @@ use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
 use crate::model::{Instant, Key};
 use crate::store::{
-    CURSOR_INTERVAL, FeedCursor, FeedStep, Follower, KeyRow, LatestState, SMALL_STEP, StepBounds,
+    CURSOR_INTERVAL, FeedCursor, FeedFollower, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds,
     invalid_cursor,
 };
 
@@ -66,7 +66,7 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
     let watch = ChangeWatch {
         state,
         sent: feed.position().clone(),
-        follower: Follower::new(feed),
+        follower: FeedFollower::new(feed),
         has_collections,
         is_live: false,
         pause: Duration::ZERO,
@@ -84,7 +84,7 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
 /// A client that follows the changes.
 struct ChangeWatch {
     state: Arc<ApiState>,
-    follower: Follower,
+    follower: FeedFollower,
     has_collections: bool,
     /// Whether the client was told that it is up to date, by the event `live`.
     is_live: bool,

@@ -30,7 +30,7 @@ mod prefix_log;
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
-use self::key_pass::KeyPass;
+use self::key_pass::FirstPass;
 use self::late::Untold;
 pub(crate) use self::prefix_log::FollowedKeys;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
@@ -164,7 +164,7 @@ pub(crate) fn look_at(
     bounds: StepBounds,
     keys: FollowedKeys<'_>,
 ) -> Result<Look, StorageError> {
-    match KeyPass::of(store, cursor, keys)? {
+    match FirstPass::of(store, cursor, keys)? {
         Some(pass) => pass.look(store, cursor, bounds, keys),
         None => look_in_log(store, cursor, bounds, keys),
     }

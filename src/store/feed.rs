@@ -36,7 +36,7 @@ const PAUSE_FACTOR: u32 = 10;
 pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
 /// The changes that a reader has not received yet. Each change of the store wakes it, so clients use it through a
-/// [`Follower`](super::follower::Follower).
+/// [`FeedFollower`](super::follower::FeedFollower).
 pub(crate) struct Feed {
     pub(super) store: Store,
     cursor: FeedCursor,

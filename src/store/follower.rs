@@ -17,7 +17,7 @@ pub(crate) const CURSOR_INTERVAL: Duration = Duration::from_secs(1);
 const SILENCE_MAX: Duration = LOOK_INTERVAL_MAX.saturating_add(Duration::from_secs(1));
 
 /// A client that follows the changes. If the caller of a method stops waiting, no change is lost.
-pub(crate) struct Follower {
+pub(crate) struct FeedFollower {
     feed: Feed,
     /// Whether the last look has reached the end of the changes.
     is_current: bool,
@@ -37,12 +37,12 @@ struct Subscription {
     epoch: Option<u64>,
 }
 
-impl Follower {
-    pub fn new(feed: Feed) -> Follower {
-        Follower { feed, is_current: false, subscription: None }
+impl FeedFollower {
+    pub fn new(feed: Feed) -> FeedFollower {
+        FeedFollower { feed, is_current: false, subscription: None }
     }
 
-    /// Like [`Feed::look`]. A step without changes may be some milliseconds old; [`Follower::wait`] then returns soon.
+    /// Like [`Feed::look`]. A step without changes may be some milliseconds old; [`FeedFollower::wait`] then returns soon.
     pub async fn look(&mut self) -> Result<Option<FeedStep>, StoreError> {
         if let Some(subscription) = &mut self.subscription {
             let cursor = subscription.undisturbed_progress().and_then(|progress| progress.cursor);

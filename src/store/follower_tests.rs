@@ -33,7 +33,7 @@ fn cluster(seed: u64, nodes: usize, rules: &str) -> TestCluster {
 /// Starts a client of node 0.
 fn follow(cluster: &TestCluster, prefix: &str) -> Arc<Mutex<Mirror>> {
     let store = cluster.store(0).clone();
-    let mut follower = Follower::new(store.new_feed(prefix.as_bytes(), SMALL_STEP));
+    let mut follower = FeedFollower::new(store.new_feed(prefix.as_bytes(), SMALL_STEP));
     let shared = Arc::new(Mutex::new(Mirror::default()));
     let mirror = Arc::clone(&shared);
     cluster.spawn(async move {
@@ -157,7 +157,7 @@ fn the_reader_ends_with_its_last_follower() {
     let cluster = cluster(1, 1, "");
     let store = cluster.store(0);
     let readers = || store.0.waiters.entries().shared_readers.len();
-    let mut follower = Follower::new(store.new_feed(b"a/", SMALL_STEP));
+    let mut follower = FeedFollower::new(store.new_feed(b"a/", SMALL_STEP));
     cluster.run(follower.look()).unwrap();
     assert_eq!(readers(), 0);
     cluster.run(follower.wait(Duration::MAX)).unwrap();

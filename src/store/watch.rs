@@ -8,7 +8,7 @@ use itertools::Itertools;
 
 use super::error::StoreError;
 use super::feed::{FeedStep, KEYS_MAX, StepBounds};
-use super::follower::Follower;
+use super::follower::FeedFollower;
 use super::options::key_part;
 use super::state::Store;
 use super::value::KeyValue;
@@ -22,7 +22,7 @@ const BOUNDS: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 2 << 20 }
 /// The latest state of each key always arrives; states in between may be left out. Expiry is no change: a value says
 /// when it expires. The node keeps no queue, so a slow program costs it nothing.
 pub struct Watch {
-    follower: Follower,
+    follower: FeedFollower,
     has_collections: bool,
     /// Whether the last changes were current.
     is_current: bool,
@@ -83,7 +83,7 @@ impl Store {
 
     /// Follows the keys that start with `prefix`: first all that exist, then their changes.
     pub fn watch(&self, prefix: impl AsRef<[u8]>) -> Watch {
-        let follower = Follower::new(self.new_feed(key_part(&prefix), BOUNDS));
+        let follower = FeedFollower::new(self.new_feed(key_part(&prefix), BOUNDS));
         Watch { follower, has_collections: false, is_current: false }
     }
 
@@ -93,7 +93,7 @@ impl Store {
     /// `Invalid` if the bytes are no cursor.
     pub fn watch_after(&self, prefix: impl AsRef<[u8]>, cursor: &[u8]) -> Result<Watch, StoreError> {
         Ok(Watch {
-            follower: Follower::new(self.feed_after(key_part(&prefix), cursor, BOUNDS)?),
+            follower: FeedFollower::new(self.feed_after(key_part(&prefix), cursor, BOUNDS)?),
             has_collections: false,
             is_current: false,
         })

@@ -25,7 +25,7 @@ pub(super) const LOG_PLACES_MIN: u64 = 10_000;
 const PAGE_KEYS: usize = 32;
 
 /// A first pass in progress.
-pub(super) struct KeyPass {
+pub(super) struct FirstPass {
     log: ChangeLog,
     seen: DotSet,
     /// The pass stands for the log up to this place.
@@ -35,20 +35,20 @@ pub(super) struct KeyPass {
 
 /// The next keys of a pass.
 #[derive(Default)]
-struct KeyPage {
+struct FirstPassPage {
     changes: Vec<(Key, Record)>,
     /// The last key that was shown or passed, with one of its versions.
     last: Option<(Key, Dot)>,
     is_end: bool,
 }
 
-impl KeyPass {
+impl FirstPass {
     /// The pass that a cursor begins or continues at this node.
     pub fn of(
         store: &dyn Read,
         cursor: &ChangeCursor,
         keys: FollowedKeys<'_>,
-    ) -> Result<Option<KeyPass>, StorageError> {
+    ) -> Result<Option<FirstPass>, StorageError> {
         let Some(known) = cursor.known.as_ref().filter(|known| known.told.is_empty()) else {
             return Ok(None);
         };
@@ -58,13 +58,13 @@ impl KeyPass {
         }
         let seen = rows::dot_set(store, Table::Seen)?;
         if *cursor == ChangeCursor::default() {
-            return Ok(Some(KeyPass { covers: log.end(), last: None, log, seen }));
+            return Ok(Some(FirstPass { covers: log.end(), last: None, log, seen }));
         }
         if !seen.includes(&known.maybe) {
             return Ok(None);
         }
         let last = last_key(store, &log, cursor.position, keys.passed_max)?;
-        Ok(last.map(|last| KeyPass { covers: cursor.position.end, last: Some(last), log, seen }))
+        Ok(last.map(|last| FirstPass { covers: cursor.position.end, last: Some(last), log, seen }))
     }
 
     /// The next step. The pass leaves damage, and cursors that are too long, to the order of the log, and begins again there.
@@ -82,7 +82,7 @@ impl KeyPass {
                 Look::Step(step) => step.cursor,
                 stuck => return Ok(stuck),
             };
-        let Some(KeyPage { changes, last, is_end }) = self.read(store, &cursor, bounds, keys)? else {
+        let Some(FirstPassPage { changes, last, is_end }) = self.read(store, &cursor, bounds, keys)? else {
             return look_in_log(store, &from_start, bounds, keys);
         };
         cursor.position = self.log.position(self.covers);
@@ -109,11 +109,11 @@ impl KeyPass {
         cursor: &ChangeCursor,
         bounds: StepBounds,
         keys: FollowedKeys<'_>,
-    ) -> Result<Option<KeyPage>, StorageError> {
+    ) -> Result<Option<FirstPassPage>, StorageError> {
         let has_quarantine = !rows::quarantine(store, Bound::Unbounded, 1)?.is_empty();
         let Some(known) = cursor.known.as_ref().filter(|_| !has_quarantine) else { return Ok(None) };
         let first_seen = known.first_seen.as_ref().unwrap_or(&known.maybe);
-        let mut page = KeyPage::default();
+        let mut page = FirstPassPage::default();
         let mut bytes = 0;
         let mut passed = 0;
         while !page.is_end {
