@@ -31,7 +31,7 @@ pub(crate) struct MergedQuery<'a> {
 pub(crate) struct MergedWalk<'a> {
     replicas: &'a [Replica<'a>],
     /// One for each replica.
-    sources: Vec<Source<'a>>,
+    sources: Vec<ReplicaRecords<'a>>,
     reverse: bool,
     /// The sources with further records, except `current`.
     waiting: BinaryHeap<(Urgency, usize)>,
@@ -46,7 +46,7 @@ enum Urgency {
     Descending(Vec<u8>),
 }
 
-enum Source<'a> {
+enum ReplicaRecords<'a> {
     Sound(RecordWalk<'a, Replica<'a>>),
     /// A partition with keys in quarantine, and the record that was read ahead.
     Damaged(Box<dyn Iterator<Item = FoundRecord> + 'a>, Option<(Key, Record)>),
@@ -94,7 +94,8 @@ impl<'a> MergedWalk<'a> {
     /// Lets the partition of the last record continue with a narrower query. The others may still yield records outside it.
     pub fn narrow_current(&mut self, query: MergedQuery<'_>) -> Result<(), StorageError> {
         if let Some(at) = self.current {
-            self.sources[at] = self.open(at, query, matches!(self.sources[at], Source::Damaged(..)))?;
+            self.sources[at] =
+                self.open(at, query, matches!(self.sources[at], ReplicaRecords::Damaged(..)))?;
         }
         Ok(())
     }
@@ -104,7 +105,7 @@ impl<'a> MergedWalk<'a> {
         at: usize,
         query: MergedQuery<'_>,
         may_be_damaged: bool,
-    ) -> Result<Source<'a>, StorageError> {
+    ) -> Result<ReplicaRecords<'a>, StorageError> {
         let replica = &self.replicas[at];
         // Keys are spread unevenly, and a further row costs less than a further page.
         let spare = usize::from(self.replicas.len() > 1);
@@ -112,7 +113,11 @@ impl<'a> MergedWalk<'a> {
         let walk = RecordWalk::new(replica, query.range, query.reverse, query.need, page_rows)
             .among(self.replicas.len());
         let is_damaged = may_be_damaged && !quarantine::keys_in(replica, query.range, 1, false)?.is_empty();
-        Ok(if is_damaged { Source::Damaged(Box::new(walk.listed()), None) } else { Source::Sound(walk) })
+        Ok(if is_damaged {
+            ReplicaRecords::Damaged(Box::new(walk.listed()), None)
+        } else {
+            ReplicaRecords::Sound(walk)
+        })
     }
 
     fn enqueue_current(&mut self) -> Result<(), StorageError> {
@@ -127,11 +132,11 @@ impl<'a> MergedWalk<'a> {
     }
 }
 
-impl Source<'_> {
+impl ReplicaRecords<'_> {
     fn next_key(&mut self) -> Result<Option<&[u8]>, StorageError> {
         match self {
-            Source::Sound(walk) => walk.next_key(),
-            Source::Damaged(records, ahead) => {
+            ReplicaRecords::Sound(walk) => walk.next_key(),
+            ReplicaRecords::Damaged(records, ahead) => {
                 if ahead.is_none() {
                     *ahead = records.next().transpose()?;
                 }
@@ -142,8 +147,10 @@ impl Source<'_> {
 
     fn next_record(&mut self) -> Result<Option<(Key, Record)>, StorageError> {
         match self {
-            Source::Sound(walk) => walk.next_record(),
-            Source::Damaged(records, ahead) => ahead.take().map(Ok).or_else(|| records.next()).transpose(),
+            ReplicaRecords::Sound(walk) => walk.next_record(),
+            ReplicaRecords::Damaged(records, ahead) => {
+                ahead.take().map(Ok).or_else(|| records.next()).transpose()
+            }
         }
     }
 }
