@@ -115,9 +115,9 @@ impl EventWatch {
     /// The next events, or `None` if the node stops.
     async fn next(&mut self) -> Option<Vec<Event>> {
         let notifier: &DurableNotifier = &self.state.app.notifier;
-        let mut news = notifier.listen_to_events();
+        let mut beats = notifier.listen();
         loop {
-            news.mark_unchanged();
+            beats.mark_unchanged();
             let noticed = notifier.events_after(self.since, EVENTS_MAX);
             self.since = noticed.next;
             let has_more = noticed.events.len() == EVENTS_MAX;
@@ -144,7 +144,7 @@ impl EventWatch {
             tokio::select! {
                 biased;
                 () = self.state.app.shutdown.cancelled() => return None,
-                changed = news.changed() => changed.ok()?,
+                beat = beats.changed() => beat.ok()?,
             }
         }
     }

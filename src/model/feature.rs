@@ -25,8 +25,6 @@ pub(crate) enum Feature {
     StoredDepartures,
     /// A renamed node keeps its partitions.
     KeptPlaces,
-    /// A read of several nodes does not fetch the large values that its node has.
-    SparingReads,
 }
 
 impl Feature {
@@ -42,8 +40,7 @@ impl Feature {
             | Feature::OneTime
             | Feature::Revocations
             | Feature::StoredDepartures
-            | Feature::KeptPlaces
-            | Feature::SparingReads => ClusterLevel::ELEVENTH,
+            | Feature::KeptPlaces => ClusterLevel::ELEVENTH,
         }
     }
 }

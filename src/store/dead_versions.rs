@@ -33,6 +33,15 @@ impl Store {
         disk: &dyn Read,
         partitions: &[PartitionId],
     ) -> Result<bool, StorageError> {
-        partition::are_readable(disk, partitions.iter().filter_map(|id| self.0.placement.number(*id)))
+        for number in partitions.iter().filter_map(|id| self.0.placement.number(*id)) {
+            if !partition::is_readable(disk, number)? {
+                return Ok(false);
+            }
+        }
+        Ok(true)
     }
 }
+
+#[cfg(test)]
+#[path = "dead_versions_tests.rs"]
+mod tests;

@@ -8,8 +8,7 @@ use super::error::StoreError;
 use crate::model::{Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
 use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
 use crate::protocol::conflict::{cell, order, view};
-use crate::storage::rows::{Record, RowPieces};
-use crate::storage::{Read, StorageError};
+use crate::storage::rows::Record;
 
 /// A key with its versions at one moment. Reads, scans and changes all judge expiry here, by the hybrid clock.
 #[derive(Clone, Debug)]
@@ -19,8 +18,6 @@ pub(crate) struct KeyRow {
     pub record: Record,
     /// The hybrid time of the read.
     pub millis: u64,
-    /// In a scan [with old edits](super::span::KeySpan::with_old_edits): the rest of a history whose first piece is in `record`.
-    pub rest: Option<Box<RowPieces>>,
 }
 
 /// The state of a key for a client that follows the changes.
@@ -35,19 +32,7 @@ pub(crate) enum LatestState {
 
 impl KeyRow {
     pub(super) fn new(key: Key, record: Record, policies: &Policies, millis: u64) -> KeyRow {
-        KeyRow { policy: policies.of(&key), key, record, millis, rest: None }
-    }
-
-    /// Adds the old edits of a history, as far as they fit into one piece. `disk` is the source of the row.
-    pub(super) fn add_old_edits(&mut self, disk: &dyn Read) -> Result<(), StorageError> {
-        if self.versions().len() > 1
-            && let Some(mut pieces) = RowPieces::begin(disk, &self.key, self.versions())?
-        {
-            self.record =
-                pieces.next_piece(disk)?.map_or(Record::Corrupt, |versions| Record::Row(Row { versions }));
-            self.rest = (!pieces.is_complete()).then(|| Box::new(pieces));
-        }
-        Ok(())
+        KeyRow { policy: policies.of(&key), key, record, millis }
     }
 
     /// Whether the time matters for a read of this record.

@@ -16,8 +16,6 @@ mod copies;
 pub(crate) mod counted_reads;
 pub mod golden;
 #[cfg(test)]
-pub(crate) mod histories;
-#[cfg(test)]
 mod notation;
 #[cfg(test)]
 pub mod partitions;

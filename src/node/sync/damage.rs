@@ -142,13 +142,8 @@ impl<S: Storage> Node<S> {
                 continue;
             }
             let search = before.remove(&key).unwrap_or_else(|| {
-                let poll = self.sync.reads.open(
-                    cx,
-                    key.clone(),
-                    RowPurpose::Search,
-                    cx.membership.data_peers(),
-                    Vec::new(),
-                );
+                let poll =
+                    self.sync.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
                 KeySearch {
                     poll,
                     witnessed: DotSet::default(),
