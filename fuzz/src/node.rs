@@ -76,7 +76,6 @@ pub fn app() -> App {
         info: Info {
             id,
             host_names: Vec::new(),
-            seeds: Vec::new(),
             version: "0",
             cluster: ClusterIdentity::unstored(ClusterCredentials::new([1; 32], false)),
             policies,

@@ -57,8 +57,6 @@ pub struct Info {
     pub id: NodeId,
     /// Host names with a dot that are valid in requests if the node has no tokens.
     pub host_names: Vec<String>,
-    /// The configured seed nodes.
-    pub seeds: Vec<Address>,
     /// The version of the program.
     pub version: &'static str,
     /// The cluster to which the node belongs. Its key signs causality tokens.
@@ -166,7 +164,7 @@ impl ApiState {
             removed.contains(address) || members.iter().any(|view| view.member.address == *address)
         };
         unreachable
-            .filter(|(address, _)| self.app.info.seeds.contains(address) && !is_known(address))
+            .filter(|(address, _)| !is_known(address))
             .map(|(address, reason)| UnreachableSeed { address, reason })
             .collect()
     }

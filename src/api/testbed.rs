@@ -282,7 +282,6 @@ pub fn info() -> Info {
     Info {
         id,
         host_names: Vec::new(),
-        seeds: Vec::new(),
         version: "1.2.3",
         cluster,
         policies,

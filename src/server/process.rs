@@ -343,7 +343,6 @@ fn info(config: &Config, cluster: ClusterIdentity) -> Info {
     Info {
         id: config.node_id.clone(),
         host_names: config.known_host_names(),
-        seeds: config.seed_nodes.clone(),
         version: env!("CARGO_PKG_VERSION"),
         cluster,
         policies: config.policies.clone(),
