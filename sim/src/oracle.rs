@@ -199,15 +199,7 @@ impl Oracle {
                 self.tally.add_many(CountedEvent::EntryPulled, entries.len());
                 self.observe_entries(at, from, entries);
             }
-            Message::Durable(Durable { dots }) => {
-                let node = self.facts.node_number(from);
-                let mut held = Vec::new();
-                for (origin, first, last) in dots.iter() {
-                    let dot = |seq| Dot { origin, seq };
-                    held.extend(self.facts.in_run(dot(first), dot(last)));
-                }
-                held.into_iter().for_each(|version| self.facts.claim(node, version));
-            }
+            Message::Durable(durable) => self.observe_durable(from, durable),
             Message::Pull(pull) => self.observe_pull(from, pull),
             Message::StepEnd(StepEnd { seen, .. }) => {
                 self.tally.add_many(CountedEvent::PullCompleted, usize::from(seen.is_some()));
@@ -223,12 +215,15 @@ impl Oracle {
                 self.observe_entries(at, from, entries);
             }
             // Later writes have to exceed it, although it may never become a version.
-            Message::Reserve(_, stamp) => self.latest_collectable = self.latest_collectable.max(stamp.millis),
+            Message::Reserve(_, stamp, _) => {
+                self.latest_collectable = self.latest_collectable.max(stamp.millis)
+            }
             Message::Evidence(part) => self.facts.note_evidence(&part.keys),
             Message::VoteRequest(_) => self.tally.add(CountedEvent::VoteRequest),
             Message::SyncOpen(_)
             | Message::SyncEqual(_)
             | Message::ReadRequest(_)
+            | Message::SparingReadRequest(..)
             | Message::ReservationReply(..)
             | Message::MemberTable(_)
             | Message::Handshake(_)
@@ -271,6 +266,16 @@ impl Oracle {
             | Message::ProbeRequest(_)
             | Message::ProbeReport(_) => {}
         }
+    }
+
+    fn observe_durable(&mut self, from: &str, Durable { dots }: &Durable) {
+        let node = self.facts.node_number(from);
+        let mut held = Vec::new();
+        for (origin, first, last) in dots.iter() {
+            let dot = |seq| Dot { origin, seq };
+            held.extend(self.facts.in_run(dot(first), dot(last)));
+        }
+        held.into_iter().for_each(|version| self.facts.claim(node, version));
     }
 
     fn observe_pull(&mut self, from: &str, Pull { seen, .. }: &Pull) {

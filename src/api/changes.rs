@@ -21,8 +21,11 @@ use super::media::json;
 use super::params::{self, Params};
 use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
-use crate::model::Key;
-use crate::store::{Feed, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds, invalid_cursor};
+use crate::model::{Instant, Key};
+use crate::store::{
+    CURSOR_INTERVAL, FeedCursor, FeedFollower, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds,
+    invalid_cursor,
+};
 
 /// Maximum number of keys in one answer, or between two event ids.
 pub const KEYS_MAX: usize = crate::store::FEED_KEYS_MAX;
@@ -60,7 +63,15 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         }
     };
     let has_collections = params.switch("collections")?;
-    let watch = ChangeWatch { state, feed, has_collections, is_live: false, pause: Duration::ZERO };
+    let watch = ChangeWatch {
+        state,
+        sent: feed.position().clone(),
+        follower: FeedFollower::new(feed),
+        has_collections,
+        is_live: false,
+        pause: Duration::ZERO,
+        cursor_due: Instant::default(),
+    };
     if is_stream {
         // A node that cannot follow the changes yet says so before the stream begins.
         watch.state.store.check_filled(&prefix)?;
@@ -73,12 +84,16 @@ pub async fn changes(State(state): State<Arc<ApiState>>, request: HttpRequest) -
 /// A client that follows the changes.
 struct ChangeWatch {
     state: Arc<ApiState>,
-    feed: Feed,
+    follower: FeedFollower,
     has_collections: bool,
     /// Whether the client was told that it is up to date, by the event `live`.
     is_live: bool,
     /// Time to wait before the next events.
     pause: Duration,
+    /// The position of the last event with a cursor.
+    sent: FeedCursor,
+    /// The earliest time at which a client that is up to date gets a cursor without a change.
+    cursor_due: Instant,
 }
 
 impl ChangeWatch {
@@ -87,7 +102,7 @@ impl ChangeWatch {
         self.state
             .app
             .shutdown
-            .run_until_cancelled(self.feed.wait(time))
+            .run_until_cancelled(self.follower.wait(time))
             .await
             .is_some_and(|waited| waited.is_ok())
     }
@@ -105,7 +120,7 @@ impl ChangeWatch {
     }
 
     async fn cursor(&mut self) -> Result<String, Problem> {
-        Ok(URL_SAFE_NO_PAD.encode(self.feed.cursor().await?))
+        Ok(URL_SAFE_NO_PAD.encode(self.follower.cursor().await?))
     }
 
     /// Answers with the next changes, or with none after `wait`.
@@ -113,8 +128,11 @@ impl ChangeWatch {
         let ends = self.state.app.clock.now().mono + wait;
         loop {
             let left = ends.since(self.state.app.clock.now().mono);
-            let step =
-                self.feed.look().await?.map(|step| (self.changed_keys(&step), !step.is_whole, step.is_reset));
+            let step = self
+                .follower
+                .look()
+                .await?
+                .map(|step| (self.changed_keys(&step), !step.is_whole, step.is_reset));
             let (changes, more, reset) = step.unwrap_or_default();
             if !changes.is_empty() || more || reset || left.is_zero() {
                 return Ok(json(&ChangesPage { changes, next: self.cursor().await?, more, reset }));
@@ -150,8 +168,7 @@ impl ChangeWatch {
         // Events count against the memory for responses only once they are returned, so none may exist during the pause.
         tokio::time::sleep(self.pause).await;
         loop {
-            let before = self.feed.position().clone();
-            let Some(step @ FeedStep { is_whole, is_reset, .. }) = self.feed.look().await? else {
+            let Some(step @ FeedStep { is_whole, is_reset, .. }) = self.follower.look().await? else {
                 if !self.wait(Duration::MAX).await {
                     return Ok(None);
                 }
@@ -161,15 +178,20 @@ impl ChangeWatch {
             if is_reset {
                 self.is_live = false;
                 // A client that disconnects after this event has discarded its state.
-                let id = URL_SAFE_NO_PAD.encode(self.feed.first_cursor());
+                let id = URL_SAFE_NO_PAD.encode(self.follower.feed().first_cursor());
                 events.push(Event::default().event("reset").data("{}").id(id));
             }
             let mut changes: Vec<Event> = self.changed_keys(&step).iter().map(ChangedKey::event).collect();
-            if is_reset || *self.feed.position() != before {
+            let now = self.state.app.clock.now().mono;
+            let has_moved = *self.follower.feed().position() != self.sent;
+            let is_cursor_due = !changes.is_empty() || !is_whole || now >= self.cursor_due;
+            if is_reset || has_moved && is_cursor_due {
                 // Only the last event of a step carries the new cursor. A step without changes sends one event that
                 // only has the cursor.
                 let last = changes.pop().unwrap_or_default();
                 changes.push(last.id(self.cursor().await?));
+                self.sent.clone_from(self.follower.feed().position());
+                self.cursor_due = now + CURSOR_INTERVAL;
             }
             events.append(&mut changes);
             if is_whole && !std::mem::replace(&mut self.is_live, true) {
@@ -181,7 +203,8 @@ impl ChangeWatch {
                 self.pause = if is_whole { PAUSE } else { Duration::ZERO };
                 return Ok(Some(events));
             }
-            if !self.wait(Duration::MAX).await {
+            let time = if has_moved { self.cursor_due.since(now) } else { Duration::MAX };
+            if !self.wait(time).await {
                 return Ok(None);
             }
         }

@@ -144,6 +144,28 @@ async fn a_stream_resumes_even_if_it_ended_before_the_first_change() {
 }
 
 #[tokio::test]
+async fn writes_of_other_keys_bring_a_stream_one_cursor_each_second() {
+    let bed = Bed::new();
+    let request = HttpRequest::builder().uri("/changes?prefix=own/").header("accept", EVENT_STREAM);
+    let mut body = bed.respond(request.body(axum::body::Body::empty()).unwrap()).await.into_body();
+    read_until(&mut body, &mut String::new(), "event: live").await;
+    let began = bed.state.store.uptime();
+
+    let mut text = String::new();
+    tokio::join!(read_until(&mut body, &mut text, "own/last"), async {
+        for number in 0..50 {
+            bed.put(&format!("other/{number}"), "1").await;
+            tokio::time::sleep(Duration::from_millis(50)).await;
+        }
+        bed.put("own/last", "1").await;
+    });
+
+    let cursors = text[..text.find("event: put").unwrap()].matches("id: ").count() as u64;
+    let seconds = bed.state.store.uptime().since(began).as_secs();
+    assert!((1..=seconds + 1).contains(&cursors), "{cursors} cursors in {seconds} s");
+}
+
+#[tokio::test]
 async fn a_stopping_node_ends_its_streams() {
     let bed = Bed::new();
     let (mut body, mut text) = (watch(&bed, "").await, String::new());
@@ -159,7 +181,8 @@ async fn a_stopping_node_ends_its_streams() {
 async fn the_number_of_watches_is_bounded() {
     let bed = Bed::new();
     let mut held = Vec::new();
-    for _ in 0..crate::api::WATCHES_MAX {
+    // These requests have no connection that could take the place of a watcher.
+    for _ in 0..256 {
         held.push(watch(&bed, "").await);
     }
 

@@ -115,9 +115,9 @@ impl EventWatch {
     /// The next events, or `None` if the node stops.
     async fn next(&mut self) -> Option<Vec<Event>> {
         let notifier: &DurableNotifier = &self.state.app.notifier;
-        let mut beats = notifier.listen();
+        let mut news = notifier.listen_to_events();
         loop {
-            beats.mark_unchanged();
+            news.mark_unchanged();
             let noticed = notifier.events_after(self.since, EVENTS_MAX);
             self.since = noticed.next;
             let has_more = noticed.events.len() == EVENTS_MAX;
@@ -144,7 +144,7 @@ impl EventWatch {
             tokio::select! {
                 biased;
                 () = self.state.app.shutdown.cancelled() => return None,
-                beat = beats.changed() => beat.ok()?,
+                changed = news.changed() => changed.ok()?,
             }
         }
     }

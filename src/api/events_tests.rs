@@ -46,3 +46,15 @@ async fn an_id_from_before_a_restart_hides_no_event() {
     // A process that started a second earlier has given its last event this id.
     assert_eq!(count(&ask(last - 1_000_000).await), count(&all));
 }
+
+#[test]
+fn a_turn_without_events_wakes_no_client_of_events() {
+    let notifier = DurableNotifier::default();
+    let news = notifier.listen_to_events();
+
+    notifier.turn_persisted(Now::default(), &[]);
+    assert!(!news.has_changed().unwrap());
+
+    told(&notifier, 1);
+    assert!(news.has_changed().unwrap());
+}

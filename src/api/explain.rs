@@ -125,7 +125,7 @@ impl ApiState {
         if let Some(OpenPoll { leader, ballot, .. }) = polls.find(|poll| poll.key == *key) {
             decisions.insert(0, Decision { winner: leader, loser: ballot, rule: OPEN_POLL.into() });
         }
-        let (state, row) = (Arc::clone(self), self.store.row(key).await?);
+        let (state, row) = (Arc::clone(self), self.store.whole_row(key).await?);
         let mut cast = KnownCast::new(|millis| text::time(millis).unwrap_or_default());
         for MemberView { member, .. } in self.members().await? {
             cast.add_member(member.id.as_str(), member.joined, member.origin);

@@ -14,23 +14,28 @@ const LINE_END: &[u8] = b"}]}\n";
 #[derive(Default)]
 pub(super) struct ExportMarker {
     held: Vec<u8>,
+    is_first_marked: bool,
 }
 
 impl ExportMarker {
-    /// Takes further whole lines, and returns those that can be sent.
+    /// Takes further lines, and returns the bytes that can be sent. The last line may end after a version, and continue in the next call.
     pub fn pass(&mut self, mut lines: Vec<u8>, are_last: bool) -> Vec<u8> {
-        if !self.held.is_empty() {
-            lines.splice(..0, self.held.drain(..));
-        } else if let Some(first_end) = memchr::memchr(b'\n', &lines) {
+        lines.splice(..0, self.held.drain(..));
+        if !self.is_first_marked
+            && let Some(first_end) = memchr::memchr(b'\n', &lines)
+        {
             mark(&mut lines, first_end + 1, BEGINS_EXPORT);
-        } else {
-            return lines;
+            self.is_first_marked = true;
         }
         let end = lines.len();
-        if are_last {
-            mark(&mut lines, end, ENDS_EXPORT);
-        } else {
-            self.held = lines.split_off(memchr::memrchr(b'\n', &lines[..end - 1]).map_or(0, |at| at + 1));
+        match lines.last() {
+            None => {}
+            Some(_) if are_last => mark(&mut lines, end, ENDS_EXPORT),
+            Some(b'\n') => {
+                self.held = lines.split_off(memchr::memrchr(b'\n', &lines[..end - 1]).map_or(0, |at| at + 1));
+            }
+            // This brace closes a version that may turn out to be the last of its line.
+            Some(_) => self.held = lines.split_off(end - 1),
         }
         lines
     }

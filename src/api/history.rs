@@ -15,7 +15,7 @@ use super::params::{self, Params};
 use super::problem::{Code, Problem};
 use super::state::ApiState;
 use crate::model::{EditKind, Key, TransactionId};
-use crate::store::{HistoryStep, KeyHistory};
+use crate::store::{HistoryNeed, HistoryStep, KeyHistory};
 
 /// The parameters of a read that concern the history.
 pub const PARAMETERS: [&str; 4] = ["heads", "versions", "limit", "at"];
@@ -143,8 +143,14 @@ impl ApiState {
         question: HistoryQuestion,
     ) -> Result<Response, Problem> {
         let (state, asked) = (Arc::clone(self), key.clone());
-        let answer =
-            self.store.with_history(&key, move |history| state.answer_about(&asked, history, &question));
+        let need = match question {
+            HistoryQuestion::Heads => HistoryNeed::Steps(0),
+            HistoryQuestion::Versions { limit } => HistoryNeed::Steps(limit),
+            HistoryQuestion::At(_) => HistoryNeed::Values,
+        };
+        let answer = self
+            .store
+            .with_history(&key, need, move |history| state.answer_about(&asked, history, &question));
         answer
             .await?
             .ok_or_else(|| Problem::new(Code::NotFound, format!("{key} has no history on this node")))?

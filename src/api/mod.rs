@@ -109,8 +109,6 @@ pub(crate) use troubles::span_text;
 /// Maximum number of exports, imports and backups at once; each takes some MiB of memory or a snapshot while
 /// its client is connected.
 const TRANSFERS_MAX: usize = 8;
-/// Maximum number of clients that follow changes or events at once.
-const WATCHES_MAX: usize = 256;
 
 /// The routes of a node.
 #[derive(Clone)]
@@ -169,7 +167,7 @@ fn routes(state: &Arc<ApiState>) -> Router<Arc<ApiState>> {
         .limit_requests_and_watchers(once(RouteGroup::Values), app.value_bytes_max, consul::is_blocking)
         .route_layer(from_fn(idempotency::complete))
         .merge(limiter.limit_requests(of(RouteGroup::Members), cluster::BODY_BYTES_MAX))
-        .merge(limiter.limit_response_memory(limiter.limit_streams(of(RouteGroup::Watches), WATCHES_MAX)))
+        .merge(limiter.limit_watchers(of(RouteGroup::Watches)))
         .merge(batches.route_layer(from_fn(run_to_completion)))
         .merge(transfers.route_layer(from_fn(run_to_completion)))
         .merge(of(RouteGroup::Unlimited))

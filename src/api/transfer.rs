@@ -32,7 +32,7 @@ use crate::model::{
     Causality, ClusterLevel, Dot, DotSet, Entry, Feature, Imported, Key, KeyError, KeyRecord, Origin, Stamp,
     Succession, Version, WallTime,
 };
-use crate::store::{self, KeySpan, OrphanPosition, Store};
+use crate::store::{self, ExportPiece, ExportRest, OrphanPosition, Store};
 
 /// A part of an export is complete once it has this many bytes.
 const CHUNK_BYTES: usize = 256 << 10;
@@ -228,7 +228,7 @@ pub async fn export(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let prefix = params::key_part(&params, "prefix")?.unwrap_or_default();
     let after = match params.switch("orphaned")? {
         true => ExportPosition::Orphaned(prefix, OrphanPosition::default()),
-        false => ExportPosition::Records(KeySpan::prefix(&prefix)),
+        false => ExportPosition::Records(ExportRest::prefix(&prefix)),
     };
     state.store.finish_removals().await?;
     let mut export =
@@ -253,19 +253,19 @@ struct Export {
 
 /// The part of an export that is left.
 enum ExportPosition {
-    Records(KeySpan),
+    Records(ExportRest),
     /// With the prefix.
     Orphaned(Vec<u8>, OrphanPosition),
 }
 
 impl Export {
-    /// The next lines. `None` at the end.
+    /// The next lines, or a part of a long one. `None` at the end.
     async fn chunk(&mut self) -> Result<Option<Bytes>, Problem> {
         let mut lines = Vec::new();
         while lines.is_empty() {
             match self.next.take() {
                 None => return Ok(None),
-                Some(ExportPosition::Records(span)) => lines = self.records(span).await?,
+                Some(ExportPosition::Records(rest)) => lines = self.records(rest).await?,
                 Some(ExportPosition::Orphaned(prefix, start)) => {
                     let (entries, rest) =
                         self.store.orphans(prefix.clone(), start, Some(CHUNK_BYTES)).await?;
@@ -280,12 +280,12 @@ impl Export {
         Ok(Some(lines.into()))
     }
 
-    async fn records(&mut self, span: KeySpan) -> Result<Vec<u8>, Problem> {
-        let add = |lines: &mut Vec<u8>, key: &Key, versions: &[Version]| {
-            write_line(lines, key, versions);
+    async fn records(&mut self, rest: ExportRest) -> Result<Vec<u8>, Problem> {
+        let add = |lines: &mut Vec<u8>, piece: ExportPiece<'_>| {
+            write_piece(lines, &piece);
             lines.len() >= CHUNK_BYTES
         };
-        let (lines, rest) = self.store.export_page(span, add).await?;
+        let (lines, rest) = self.store.export_page(rest, add).await?;
         self.next = rest.map(ExportPosition::Records);
         Ok(lines)
     }
@@ -293,10 +293,25 @@ impl Export {
 
 /// Adds the line of a key to an export.
 pub(crate) fn write_line(lines: &mut Vec<u8>, key: &Key, versions: &[Version]) {
-    let versions = versions.iter().map(ExportedVersion::of).collect();
-    let line = ExportedKey { key: key.to_string(), versions };
-    serde_json::to_writer(&mut *lines, &line).expect("our structs serialize");
-    lines.push(b'\n');
+    write_piece(lines, &ExportPiece { key, versions, is_first: true, is_last: true });
+}
+
+/// Adds a part of the line of a key. All parts together are the JSON of an [`ExportedKey`].
+fn write_piece(lines: &mut Vec<u8>, piece: &ExportPiece<'_>) {
+    if piece.is_first {
+        lines.extend_from_slice(b"{\"key\":");
+        serde_json::to_writer(&mut *lines, &piece.key.to_string()).expect("a text serializes");
+        lines.extend_from_slice(b",\"versions\":[");
+    }
+    for (at, version) in piece.versions.iter().enumerate() {
+        if at > 0 || !piece.is_first {
+            lines.push(b',');
+        }
+        serde_json::to_writer(&mut *lines, &ExportedVersion::of(version)).expect("our structs serialize");
+    }
+    if piece.is_last {
+        lines.extend_from_slice(b"]}\n");
+    }
 }
 
 /// The result of an import, in numbers of versions.

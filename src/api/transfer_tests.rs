@@ -144,3 +144,46 @@ async fn an_import_cannot_name_numbers_that_a_running_node_has_not_issued() {
     bed.put("b", "2").await;
     assert_eq!(bed.ask("GET /kv/b").await.text(), "2");
 }
+
+#[tokio::test]
+async fn a_long_history_is_one_line_that_leaves_in_small_parts() {
+    use crate::testing::histories::{DOCUMENT_PATH, document, document_key, history_policies};
+    let bed = || {
+        let mut setup = BedSetup::new();
+        setup.settings.policies = history_policies();
+        setup.start()
+    };
+    if crate::api::testbed::placed::holds_data() == Some(false) {
+        // Another node sends a row as a whole.
+        return;
+    }
+    let from = bed();
+    let put = format!("PUT /kv/{DOCUMENT_PATH}");
+    for number in 0..70 {
+        let saved = from.send(&put, &[("content-type", "text/plain")], document(number)).await;
+        assert_eq!(saved.status, 200);
+    }
+
+    // The history is the first and the last line, and then one between two others.
+    for others in [&[][..], &["a", "z"]] {
+        for key in others {
+            from.put(key, "1").await;
+        }
+        let mut body =
+            from.respond(HttpRequest::get("/export").body(Body::empty()).unwrap()).await.into_body();
+        let mut lines = String::new();
+        while let Some(frame) = body.frame().await {
+            let part = frame.unwrap().into_data().unwrap();
+            assert!(part.len() < 3 << 19, "{}", part.len());
+            lines.push_str(str::from_utf8(&part).unwrap());
+        }
+
+        let rows = Vec::from_iter(lines.lines().map(|line| exported_row(line).unwrap()));
+        assert_eq!(rows.len(), others.len() + 1);
+        let (key, versions) = &rows[others.len() / 2];
+        assert_eq!(*key, document_key());
+        assert!(versions.iter().map(|version| version.value.clone()).eq((0..70).map(document)));
+        assert_eq!(["begins_export", "ends_export"].map(|mark| lines.matches(mark).count()), [1, 1]);
+        assert_eq!(import(&bed(), &lines).await["stored"], 70 + others.len());
+    }
+}

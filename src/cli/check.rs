@@ -18,6 +18,7 @@ use crate::storage::backup::BackupError;
 use crate::storage::engine::{Engine, LOG_FILES, STORE_FILE, StoreDamage};
 use crate::storage::gaps::{GapLayer, Harm, RowGap};
 use crate::storage::partition::{PartitionReader, dropped, stored_partitions};
+use crate::storage::rows::is_shelf_sound;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::{Read, StorageError, Table, backup};
 
@@ -203,8 +204,10 @@ fn name_corrupt_keys(data_dir: &Path) -> Result<(u64, u64), CliFailure> {
                 records += 1;
                 bytes += record.versions().iter().map(|version| version.size() as u64).sum::<u64>();
                 progress.show(bytes);
-                corrupt += u64::from(!record.is_sound());
-                named.extend((!record.is_sound() && named.len() < NAMED_MAX).then_some(key));
+                let is_sound =
+                    record.is_sound() && (record.versions().len() < 2 || is_shelf_sound(&replica, &key)?);
+                corrupt += u64::from(!is_sound);
+                named.extend((!is_sound && named.len() < NAMED_MAX).then_some(key));
             }
         }
         Ok(())

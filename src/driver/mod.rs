@@ -58,6 +58,7 @@ pub const EVENTS_KEPT_MAX: usize = 1024;
 #[derive(Clone, Debug, Default)]
 pub struct DurableNotifier {
     turns: watch::Sender<u64>,
+    events: watch::Sender<()>,
     kept: Arc<Mutex<Kept>>,
     /// The [`TimeBase`] of the node, or 0.
     time_base: Arc<AtomicU64>,
@@ -107,7 +108,7 @@ impl DurableNotifier {
             Output::Send { .. } | Output::Reply { .. } | Output::Stop => None,
         });
         for event in events {
-            self.kept().add(event);
+            self.add(event);
         }
         self.turns.send_modify(|turns| *turns += 1);
     }
@@ -124,12 +125,20 @@ impl DurableNotifier {
 
     /// Reports an event that does not come from the node itself, such as a refused connection.
     pub fn report(&self, now: Now, event: Event) {
-        self.kept().add(ReportedEvent { at: self.time_at(now).wall, event });
-        // Wakes the clients that follow the events.
-        self.turns.send_modify(|turns| *turns += 1);
+        self.add(ReportedEvent { at: self.time_at(now).wall, event });
     }
 
-    /// Returns a channel that changes after each durable turn and each reported event.
+    fn add(&self, event: ReportedEvent) {
+        self.kept().add(event);
+        self.events.send_replace(());
+    }
+
+    /// Returns a channel that changes after each event.
+    pub(crate) fn listen_to_events(&self) -> watch::Receiver<()> {
+        self.events.subscribe()
+    }
+
+    /// Returns a channel that changes after each durable turn.
     pub fn listen(&self) -> watch::Receiver<u64> {
         self.turns.subscribe()
     }

@@ -25,6 +25,8 @@ pub(crate) enum Feature {
     StoredDepartures,
     /// A renamed node keeps its partitions.
     KeptPlaces,
+    /// A read of several nodes does not fetch the large values that its node has.
+    SparingReads,
 }
 
 impl Feature {
@@ -40,7 +42,8 @@ impl Feature {
             | Feature::OneTime
             | Feature::Revocations
             | Feature::StoredDepartures
-            | Feature::KeptPlaces => ClusterLevel::ELEVENTH,
+            | Feature::KeptPlaces
+            | Feature::SparingReads => ClusterLevel::ELEVENTH,
         }
     }
 }

@@ -157,7 +157,7 @@ impl<S: Storage> Node<S> {
                 self.cx.out.reply(id, reply);
             }
             Request::Read { key, asked, timeout } if self.copies(asked).nodes > 1 => {
-                self.begin_read(id, key, asked, timeout)
+                self.begin_read(id, key, asked, timeout)?
             }
             Request::Get { key } | Request::Read { key, .. } => {
                 self.cx.out.reply(id, self.read(&key, record))
@@ -287,7 +287,7 @@ impl<S: Storage> Node<S> {
             self.begin_majority_write(
                 id,
                 MajorityWrite { key, condition: condition.clone(), change, needed, ends_at },
-            );
+            )?;
             return Ok(());
         }
         let basis = if is_majority_edit { WriteBasis::Majority } else { WriteBasis::OwnRow };

@@ -198,6 +198,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
         let query = RecordQuery { from, to, limit: ROWS_AT_A_TIME, reverse: false };
         let found = scan::needed_records(
             self.rows.all_keys()?,
+            &[crate::model::PartitionId::UNPLACED],
             &query,
             RecordNeed {
                 live_at: (!with_dead && self.rows.has_current_outlooks()).then_some(self.clock.own),

@@ -7,14 +7,13 @@ use bytes::Bytes;
 use crate::collections;
 use crate::model::{Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Status};
 use crate::protocol::changes::{self, ChangeCursor, FollowedKeys, Look, StepBounds};
-use crate::storage::rows::walk::{RecordNeed, RecordWalk};
+use crate::storage::rows::merged_walk::{self, MergedQuery, MergedWalk};
+use crate::storage::rows::walk::RecordNeed;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
 
 /// Maximum size of the records in a reply, unless the first one alone is larger. Either fits into a message.
 pub(crate) const BYTES_MAX: usize = 512 << 10;
-/// Rows read at a time; a row has up to 1 MiB.
-const BATCH: usize = 16;
 /// Maximum number of keys in quarantine, and of keys with orphaned versions, that `/status` lists.
 const DAMAGED_MAX: usize = 100;
 
@@ -23,24 +22,29 @@ const DAMAGED_MAX: usize = 100;
 /// # Errors
 /// The disk is broken.
 pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>, bool), StorageError> {
-    needed_records(store, query, RecordNeed::ALL)
+    needed_records(store, &[PartitionId::UNPLACED], query, RecordNeed::ALL)
 }
 
-/// Like [`records`], but may leave out what the reader does not need.
+/// Like [`records`], for the rows of these partitions in `store`. It may leave out what the reader does not need: only a reader of all
+/// rows gets the old edits of histories.
 pub(crate) fn needed_records(
     store: &dyn Read,
+    partitions: &[PartitionId],
     query: &RecordQuery,
     need: RecordNeed,
 ) -> Result<(Vec<KeyRecord>, bool), StorageError> {
-    let (limit, range) = (
-        query.limit as usize,
-        (query.from.as_ref().map(Bytes::as_ref), query.to.as_ref().map(Bytes::as_ref)),
-    );
-    let mut rows = RecordWalk::new(store, range, query.reverse, need, limit.clamp(1, BATCH)).listed();
+    let limit = query.limit as usize;
+    let range = (query.from.as_ref().map(Bytes::as_ref), query.to.as_ref().map(Bytes::as_ref));
+    let replicas = merged_walk::replicas(store, partitions);
+    let query = MergedQuery { range, reverse: query.reverse, need, expected: limit };
+    let mut rows = MergedWalk::new(&replicas, query, |_| true)?;
     let (mut found, mut bytes, mut passed) = (Vec::new(), 0, 0);
     while found.len() < limit {
-        let Some((key, record)) = rows.next().transpose()? else { return Ok((found, true)) };
-        let record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
+        let Some((key, record, store)) = rows.next_record()? else { return Ok((found, true)) };
+        let mut record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
+        if need == RecordNeed::ALL && record.versions().len() > 1 && rows::has_shelf(store, &key)? {
+            record = rows::record(store, &key)?;
+        }
         let is_dead = |now| matches!(record.versions(), [only] if !only.is_live_at(now));
         if passed < limit && need.live_at.is_some_and(is_dead) {
             passed += 1;

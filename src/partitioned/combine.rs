@@ -2,7 +2,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::replies::{add_imported, add_synced, common_prefix, count_in, limit_changes, merge_records};
+use super::replies::{
+    add_imported, add_synced, common_prefix, count_in, limit_changes, merge_records, share_of,
+};
 use super::spreading::{Combined, IMPORT_BYTES_MAX, Recipient, SEARCH_MAX, SEARCH_PAUSE};
 use super::{PartitionedNode, change_filter};
 use crate::model::{
@@ -132,12 +134,15 @@ impl<S: Storage> PartitionedNode<S> {
             };
             unserved.push(UnservedPartition { id: partition, reason });
         }
+        let all = by_node.values().map(Vec::len).sum();
         let part = |partitions: Vec<PartitionId>| {
             let first = partitions[0];
             let request = match request {
-                Request::List { query, .. } => {
-                    Request::List { partitions, query: query.clone(), is_partial: false }
-                }
+                Request::List { query, .. } => Request::List {
+                    query: share_of(query, partitions.len(), all),
+                    partitions,
+                    is_partial: false,
+                },
                 Request::Changes { after, keys_max, bytes_max, .. } => {
                     let (after, prefix) = change_filter::split(after);
                     let after = after.iter().filter(|(partition, _)| partitions.contains(partition)).cloned();
@@ -153,7 +158,8 @@ impl<S: Storage> PartitionedNode<S> {
                     Request::CountCopies { writes: writes.copied().collect() }
                 }
                 &Request::ListLive { ref query, millis, has_values, .. } => {
-                    Request::ListLive { partitions, query: query.clone(), millis, has_values }
+                    let query = share_of(query, partitions.len(), all);
+                    Request::ListLive { partitions, query, millis, has_values }
                 }
                 Request::CountLive { range, millis, .. } => {
                     Request::CountLive { partitions, range: range.clone(), millis: *millis }

@@ -1,7 +1,5 @@
 //! Carries out the part of a read of many keys that concerns the replicas of this node.
 
-use std::ops::Bound;
-
 use super::spreading::Recipient;
 use super::{PartitionedNode, change_filter, replies};
 use crate::collections;
@@ -105,19 +103,7 @@ impl<S: Storage> PartitionedNode<S> {
         query: &RecordQuery,
         need: RecordNeed,
     ) -> Result<Reply, StorageError> {
-        let (mut merged, mut rest) = ((Vec::new(), true), query.clone());
-        for partition in partitions {
-            let part = scan::needed_records(&PartitionReader::new(self.store(), *partition), &rest, need)?;
-            merged = replies::merge_records(vec![merged, part], query);
-            // Keys beyond a full reply need not be read.
-            if let (records, false) = &merged
-                && let Some(last) = records.last()
-            {
-                *(if query.reverse { &mut rest.from } else { &mut rest.to }) =
-                    Bound::Included(last.key.clone().into());
-            }
-        }
-        let (records, is_complete) = merged;
+        let (records, is_complete) = scan::needed_records(self.store(), partitions, query, need)?;
         Ok(Reply::Records { records, is_complete, unserved: Vec::new() })
     }
 
@@ -130,7 +116,8 @@ impl<S: Storage> PartitionedNode<S> {
     ) -> Result<Reply, StorageError> {
         let (mut keys, mut bytes, mut all) = (keys_max, bytes_max.min(scan::BYTES_MAX), Vec::new());
         let (after, prefix) = change_filter::split(after);
-        let followed = FollowedKeys { prefix, passed_max: PASSED_ENTRIES_MAX.div_ceil(after.len().max(1)) };
+        let passed_max = PASSED_ENTRIES_MAX.div_ceil(after.len().max(1));
+        let followed = FollowedKeys { prefix, passed_max, has_records: true };
         for (partition, after) in after {
             if keys_max > 0 && (keys == 0 || bytes == 0) {
                 all.push(replies::unread(*partition, after.clone()));

@@ -8,6 +8,9 @@ use crate::model::{Imported, KeyRecord, PartitionChanges, PartitionId, RecordQue
 use crate::node::scan::BYTES_MAX;
 use crate::protocol::changes::{StepBounds, weight};
 
+/// A node is asked for this many records beyond its share, because keys are spread unevenly.
+const SPARE_RECORDS: u32 = 16;
+
 /// A prefix of all keys in the range of a query.
 pub(crate) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
     let (Bound::Included(from) | Bound::Excluded(from), Bound::Included(to) | Bound::Excluded(to)) =
@@ -21,6 +24,12 @@ pub(crate) fn common_prefix(query: &RecordQuery) -> Vec<u8> {
         && to.len() == common + 1
         && from.get(common).is_some_and(|byte| byte.checked_add(1) == Some(to[common]));
     from[..common + usize::from(ends_after)].to_vec()
+}
+
+/// The query for a node that reads `own` of `all` partitions. With the whole limit, most of its records would be dropped.
+pub(super) fn share_of(query: &RecordQuery, own: usize, all: usize) -> RecordQuery {
+    let share = (u64::from(query.limit) * own as u64 / all as u64) as u32;
+    RecordQuery { limit: query.limit.min(share.saturating_add(SPARE_RECORDS)), ..query.clone() }
 }
 
 /// Merges records of several partitions, up to the limit of the query and the size of a reply. If a part is incomplete, the

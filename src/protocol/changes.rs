@@ -22,12 +22,15 @@
 //!
 //! Retired origins say nothing about late transactions, so a cursor lists these separately.
 
+mod adoption;
+mod key_pass;
 mod late;
 mod prefix_log;
 
 use std::collections::BTreeSet;
 use std::ops::Bound;
 
+use self::key_pass::FirstPass;
 use self::late::Untold;
 pub(crate) use self::prefix_log::FollowedKeys;
 use crate::model::{Dot, DotSet, Key, LogPosition, Version};
@@ -161,6 +164,19 @@ pub(crate) fn look_at(
     bounds: StepBounds,
     keys: FollowedKeys<'_>,
 ) -> Result<Look, StorageError> {
+    match FirstPass::of(store, cursor, keys)? {
+        Some(pass) => pass.look(store, cursor, bounds, keys),
+        None => look_in_log(store, cursor, bounds, keys),
+    }
+}
+
+/// Like [`look_at`], in the order of the log.
+fn look_in_log(
+    store: &dyn Read,
+    cursor: &ChangeCursor,
+    bounds: StepBounds,
+    keys: FollowedKeys<'_>,
+) -> Result<Look, StorageError> {
     let log = ChangeLog::load(store)?;
     let seen = rows::dot_set(store, Table::Seen)?;
     let untold =
@@ -216,7 +232,7 @@ pub(crate) fn look_at(
             passed += usize::from(!is_followed);
             let is_told = !is_all_new && known.as_ref().is_some_and(|known| known.told.contains(entry.dot));
             if is_followed && (!is_told || untold.contains(&entry)) && !shown.contains(&entry.key) {
-                let mut record = rows::recent(store, &entry.key)?;
+                let mut record = keys.record(store, &entry.key)?;
                 if has_quarantine {
                     record = rows::unless_outdated(store, &entry.key, record)?;
                 }

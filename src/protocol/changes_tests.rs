@@ -333,7 +333,8 @@ fn a_small_prefix_costs_its_own_keys_and_a_step_passes_a_bounded_number_of_other
         disk.take(&format!("{prefix}/{seq}"), seq, Dot { origin: Origin(1), seq });
     }
     let of = |prefix: &[u8], passed_max| {
-        let (keys, rows) = follow(&disk, &mut start.clone(), WIDE, FollowedKeys { prefix, passed_max });
+        let (keys, rows) =
+            follow(&disk, &mut start.clone(), WIDE, FollowedKeys { prefix, passed_max, has_records: true });
         (keys.len(), rows)
     };
     assert!(matches!(of(b"few/", 10_000), (2, ..40)), "{:?}", of(b"few/", 10_000));
@@ -358,10 +359,151 @@ proptest! {
             }
             let mut expected = follow(&disk, &mut all, WIDE, FollowedKeys::ALL).0;
             expected.retain(|key| key.as_bytes().starts_with(b"k3"));
-            let keys = FollowedKeys { prefix: b"k3", passed_max };
+            let keys = FollowedKeys { prefix: b"k3", passed_max, has_records: true };
             prop_assert_eq!(follow(&disk, &mut own, StepBounds { keys_max, ..WIDE }, keys).0, expected);
             prop_assert_eq!(&own, &all);
         }
+    }
+}
+
+#[test]
+fn a_client_adopts_only_the_cursor_that_it_would_get_itself() {
+    let mut disk = Disk::new(1);
+    let mut other = Disk::new(2);
+    disk.take("a", 1, dot(1, 1));
+    other.take("a", 1, dot(1, 1));
+    let own = now(&disk.store).unwrap();
+    disk.take("b", 2, dot(1, 2));
+    disk.take("c", 3, dot(1, 3));
+    let later = disk.step(&own, WIDE).cursor;
+    let midway = disk.step(&own, StepBounds { keys_max: 1, ..WIDE }).cursor;
+    let changed = |change: fn(&mut KnownChanges)| {
+        let mut cursor = own.clone();
+        change(cursor.known.as_mut().unwrap());
+        cursor
+    };
+
+    assert!(own.may_adopt(&later));
+    assert!(!later.may_adopt(&own) && !own.may_adopt(&midway) && !midway.may_adopt(&later));
+    let unfit = [
+        now(&other.store).unwrap(),
+        ChangeCursor { known: None, ..own.clone() },
+        changed(|known| known.told = DotSet::default()),
+        changed(|known| known.late = known.told.clone()),
+        changed(|known| {
+            known.told.insert(dot(2, 1));
+            known.maybe.insert(dot(2, 1));
+        }),
+    ];
+    for cursor in unfit {
+        assert!(!cursor.may_adopt(&later), "{cursor:?}");
+    }
+}
+
+/// A disk whose log is long enough for a first pass in key order. Its keys `k000` and so on were written in another order.
+fn large_disk(boot: u64, keys: u64) -> Disk {
+    let mut disk = Disk::new(boot);
+    let mut batch = Batch::default();
+    batch.put(Table::Meta, "log-end", key_pass::LOG_PLACES_MIN.to_be_bytes());
+    disk.store.apply(batch).unwrap();
+    disk.log = ChangeLog::load(&disk.store).unwrap();
+    for seq in 1..=keys {
+        disk.take(&format!("k{:03}", seq * 37 % keys), seq, dot(1, seq));
+    }
+    disk
+}
+
+#[test]
+fn the_first_pass_over_a_large_store_visits_each_block_once() {
+    let disk = large_disk(1, 400);
+    let mut cursor = ChangeCursor::default();
+
+    let (keys, _) = follow(&disk, &mut cursor, StepBounds { keys_max: 30, ..WIDE }, FollowedKeys::ALL);
+
+    let block = |key: &Key| key.as_bytes()[..3].to_vec();
+    assert_eq!((keys.len(), keys.chunk_by(|one, other| block(one) == block(other)).count()), (400, 40));
+    assert_eq!(cursor, now(&disk.store).unwrap());
+}
+
+#[test]
+fn a_small_prefix_of_a_large_store_takes_one_step() {
+    let disk = large_disk(1, 100);
+    let keys = FollowedKeys { prefix: b"k05", ..FollowedKeys::ALL };
+
+    let Look::Step(step) = look_at(&disk.store, &ChangeCursor::default(), WIDE, keys).unwrap() else {
+        panic!()
+    };
+
+    assert_eq!((step.changes.len(), step.is_whole), (10, true));
+}
+
+#[test]
+fn a_first_pass_in_key_order_begins_again_at_another_node_and_beside_a_corrupt_record() {
+    let few = StepBounds { keys_max: 7, ..WIDE };
+    let midway = large_disk(1, 50).step(&ChangeCursor::default(), few).cursor;
+    let mut damaged = large_disk(1, 50);
+    let mut batch = Batch::default();
+    batch.put(Table::Records, "k008", "damage");
+    damaged.store.apply(batch).unwrap();
+
+    for disk in [large_disk(2, 50), damaged] {
+        assert_eq!(follow(&disk, &mut midway.clone(), few, FollowedKeys::ALL).0.len(), 50);
+    }
+    assert_eq!(look(&large_disk(1, 49).store, &midway, few).unwrap(), Look::Behind, "a restored disk");
+}
+
+#[test]
+fn a_first_pass_in_key_order_ends_with_a_reset_if_a_later_version_is_collected() {
+    let few = StepBounds { keys_max: 7, ..WIDE };
+    let mut disk = large_disk(1, 50);
+    let first = disk.step(&ChangeCursor::default(), few).cursor;
+    disk.collect();
+    disk.take("k000", 51, dot(1, 51));
+    let second = disk.step(&first, few);
+    assert_eq!(names(&second)[0], "k007");
+
+    disk.collect();
+
+    assert_eq!(look(&disk.store, &second.cursor, few).unwrap(), Look::Lost);
+}
+
+proptest! {
+    #![proptest_config(crate::testing::cases::of_property(128))]
+
+    /// The writes between two steps also hit the key at which the pass stands.
+    #[test]
+    fn a_first_pass_in_key_order_brings_the_latest_state_of_each_key_and_none_twice(
+        rounds in prop::collection::vec(prop::collection::vec(0_u8..45, 0..12), 0..20),
+        keys_max in 1_usize..40,
+        bytes_max in 1_usize..5000,
+        prefix in prop::sample::select(vec!["", "k01", "k04"]),
+    ) {
+        let mut disk = large_disk(1, 40);
+        let keys = FollowedKeys { prefix: prefix.as_bytes(), passed_max: 12, has_records: true };
+        let mut cursor = ChangeCursor::default();
+        let mut told = BTreeMap::new();
+        let mut rounds = rounds.into_iter();
+        let mut seq = 40;
+        loop {
+            let look = look_at(&disk.store, &cursor, StepBounds { keys_max, bytes_max }, keys).unwrap();
+            let Look::Step(step) = look else { panic!("{look:?}") };
+            prop_assert!(step.changes.len() <= keys_max);
+            for (key, record) in step.changes {
+                prop_assert_ne!(told.insert(key, record.clone()), Some(record));
+            }
+            cursor = decode(&encode(&step.cursor)).unwrap();
+            if step.is_whole {
+                break;
+            }
+            for number in rounds.next().unwrap_or_default() {
+                seq += 1;
+                disk.take(&format!("k{number:03}"), seq, dot(1, seq));
+            }
+        }
+
+        let mut expected = disk.records();
+        expected.retain(|key, _| key.as_bytes().starts_with(keys.prefix));
+        prop_assert_eq!(told, expected);
     }
 }
 

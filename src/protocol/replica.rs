@@ -445,6 +445,18 @@ impl Replica {
         self.chunks.change(store, key, before, &row.versions)
     }
 
+    /// Removes edits from the shelf of a history. No digest includes them.
+    pub(crate) fn remove_shelved(
+        &mut self,
+        store: &mut impl Storage,
+        key: &Key,
+        gone: &BTreeSet<Dot>,
+    ) -> Result<(), StorageError> {
+        let mut batch = Batch::default();
+        rows::remove_shelved(store, &mut self.logs.log, &mut batch, key, gone)?;
+        store.apply(batch)
+    }
+
     fn put_row(
         &mut self,
         store: &impl Read,

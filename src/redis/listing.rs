@@ -165,6 +165,7 @@ impl DatabaseListing {
             .starting_at(self.cursor.1.as_ref().map(Key::as_bytes))
             .live()
             .without_values()
+            .limited_to(self.step)
     }
 
     /// The keys of the other databases lie between those of database 0.

@@ -270,8 +270,18 @@ pub(crate) fn clear_readable(store: &mut impl Storage) -> Result<(), StorageErro
 
 /// Whether the node serves the partition with this number and holds all of it.
 pub(crate) fn is_readable(store: &dyn Read, number: usize) -> Result<bool, StorageError> {
+    are_readable(store, [number])
+}
+
+/// Like [`is_readable`], for all these partitions.
+pub(crate) fn are_readable(
+    store: &dyn Read,
+    numbers: impl IntoIterator<Item = usize>,
+) -> Result<bool, StorageError> {
     let bits = store.get(Table::Meta, READABLE)?.unwrap_or_default();
-    Ok(bits.get(number / 8).is_some_and(|byte| byte >> (number % 8) & 1 == 1))
+    Ok(numbers
+        .into_iter()
+        .all(|number| bits.get(number / 8).is_some_and(|byte| byte >> (number % 8) & 1 == 1)))
 }
 
 /// The same changes for the rows of a partition.

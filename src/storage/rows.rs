@@ -17,9 +17,12 @@ pub(crate) mod late;
 mod log;
 mod loose;
 mod member;
+pub(crate) mod merged_walk;
+mod outline;
 pub(crate) mod outlook;
 pub(crate) mod next_rules;
 pub(crate) mod own_place;
+mod pieces;
 pub(crate) mod policies;
 pub(crate) mod progress;
 mod quarantine;
@@ -63,6 +66,8 @@ pub use log::{
 };
 pub(crate) use loose::LooseVersion;
 pub use member::{MemberRow, members, put_member, remove_member};
+pub(crate) use outline::{RowOutline, outline, remove_shelved};
+pub(crate) use pieces::{PieceEnd, RowPieces, is_shelf_sound, visit_versions};
 pub(super) use quarantine::put_quarantined;
 pub use quarantine::{
     dots_of, key_of_orphan, orphans, put_in_quarantine, put_orphan, quarantine, quarantined_dots,
@@ -133,6 +138,7 @@ const FORMAT_SHELVED: u8 = 15;
 /// Minimum size of a transaction's value to be stored by its hash, so that equal values are stored once.
 pub const BODY_BYTES_MIN: usize = 64;
 pub(super) const BODY_HASH_BYTES: usize = 16;
+type BodyHash = [u8; BODY_HASH_BYTES];
 /// Size of an encoded dot.
 pub const DOT_BYTES: usize = 16;
 /// Format and checksum.
@@ -175,7 +181,7 @@ pub(crate) fn stored_record(store: &(impl Read + ?Sized), key: &Key) -> Result<O
         .transpose()
 }
 
-/// At most `limit` records with keys in `range`, in key order or in reverse order.
+/// At most `limit` records with keys in `range`, in key order or in reverse order. Unlike a [walk], it loads all old edits of a history.
 ///
 /// # Errors
 /// The disk is broken, or a row has an invalid key.
@@ -261,7 +267,6 @@ pub(crate) fn put_shelving(
         [version] if large.is_some() => apart::put(batch, key, version, stored),
         [] => batch.remove(Table::Records, key.as_bytes()),
         [version] => batch.put(Table::Records, key.as_bytes(), encode_record(key, version)),
-        _ if shelf.is_empty() => batch.put(Table::Records, key.as_bytes(), encode_index(key, row)),
         _ => {
             let listed: Vec<Dot> = row.dots().filter(|dot| !old.contains(dot)).collect();
             batch.put(Table::Records, key.as_bytes(), shelf::encode(key, &listed, &shelf));
@@ -354,22 +359,24 @@ fn with_body(
     key: &Key,
     bytes: &Bytes,
 ) -> Result<Option<Version>, StorageError> {
-    let (head, hash) = bytes.split_at(bytes.len().saturating_sub(BODY_HASH_BYTES));
-    let sum = bytes.get(1..HEAD_BYTES).map(|sum| u64::from_be_bytes(sum.try_into().expect("eight bytes")));
-    let is_sound = sum == bytes.get(HEAD_BYTES..).map(|rest| checksum(key, FORMAT_BODILESS, rest));
-    if head.len() < HEAD_BYTES || !is_sound {
-        return Ok(None);
-    }
-    let version = decode_version(bytes.slice(HEAD_BYTES..head.len()));
-    let body = store.get(Table::Bodies, &place_of_body(key, hash))?.filter(|body| hash_of_body(body) == hash);
-    Ok(version.zip(body).map(|(version, body)| Version { value: body.into(), ..version }))
+    let Some((version, hash)) = decode_bodiless(key, bytes) else { return Ok(None) };
+    let body =
+        store.get(Table::Bodies, &place_of_body(key, &hash))?.filter(|body| hash_of_body(body) == hash);
+    Ok(body.map(|body| Version { value: body.into(), ..version }))
 }
 
-fn encode_index(key: &Key, row: &Row) -> Vec<u8> {
+/// A version without its value, and the hash of that value; `None` if the row is corrupt.
+fn decode_bodiless(key: &Key, bytes: &Bytes) -> Option<(Version, BodyHash)> {
+    let (_, rest) = sealed(key, bytes).filter(|(format, _)| *format == FORMAT_BODILESS)?;
+    let (head, hash) = rest.split_last_chunk()?;
+    Some((decode_version(rest.slice(..head.len()))?, *hash))
+}
+
+fn encode_index(key: &Key, dots: &[Dot]) -> Vec<u8> {
     let mut out = vec![0; HEAD_BYTES];
-    out.extend_from_slice(&count(row.versions.len()));
-    for dot in row.dots() {
-        out.extend_from_slice(&encode_dot(dot));
+    out.extend_from_slice(&count(dots.len()));
+    for dot in dots {
+        out.extend_from_slice(&encode_dot(*dot));
     }
     seal(FORMAT_INDEX, key, out)
 }
@@ -405,7 +412,11 @@ fn listed(store: &(impl Read + ?Sized), key: &Key, dots: Vec<Dot>) -> Result<Rec
 }
 
 /// Reads a version from [`Table::Versions`]; `None` if it is not there or corrupt.
-fn version_apart(store: &(impl Read + ?Sized), key: &Key, dot: Dot) -> Result<Option<Version>, StorageError> {
+pub(crate) fn version_apart(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    dot: Dot,
+) -> Result<Option<Version>, StorageError> {
     let Some(bytes) = store.get(Table::Versions, &place_apart(key, dot))? else { return Ok(None) };
     decode_apart(store, key, dot, bytes)
 }

@@ -45,7 +45,7 @@ pub struct NodeEvent {
 #[derive(Debug)]
 pub struct NodeEvents {
     store: Store,
-    turns: watch::Receiver<u64>,
+    news: watch::Receiver<()>,
     since: u64,
 }
 
@@ -53,7 +53,7 @@ impl NodeEvents {
     /// Waits for the next event. `None` once the node has stopped. Dropping the future loses nothing.
     pub async fn next(&mut self) -> Option<NodeEvent> {
         loop {
-            self.turns.mark_unchanged();
+            self.news.mark_unchanged();
             let mut page = self.store.0.notifier.events_after(self.since, 1);
             if let Some((number, reported)) = page.events.pop() {
                 self.since = number;
@@ -62,7 +62,7 @@ impl NodeEvents {
             }
             tokio::select! {
                 biased;
-                changed = self.turns.changed() => changed.ok()?,
+                changed = self.news.changed() => changed.ok()?,
                 _ = self.store.closed() => return None,
             }
         }
@@ -72,7 +72,7 @@ impl NodeEvents {
 impl Store {
     /// The events since the start of the node.
     pub(crate) fn events(&self) -> NodeEvents {
-        NodeEvents { store: self.clone(), turns: self.0.notifier.listen(), since: 0 }
+        NodeEvents { store: self.clone(), news: self.0.notifier.listen_to_events(), since: 0 }
     }
 
     pub(crate) async fn status(&self) -> Result<Box<Status>, StoreError> {

@@ -8,7 +8,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::{Cause, StoreError};
 use crate::model::{CursorId, NodeId, PartitionChanges, PartitionId};
-use crate::protocol::changes::{self, CURSOR_BYTES_MAX};
+use crate::protocol::changes::{self, CURSOR_BYTES_MAX, ChangeCursor};
 
 /// First byte of the cursor for several partitions. Cursors for a whole node begin with another one.
 const FORMAT: u8 = 3;
@@ -37,6 +37,26 @@ impl FeedCursor {
                 *cursor = Bytes::clone(after);
             }
         }
+    }
+
+    /// Whether each partition has its position in the same log as in `other`.
+    pub(super) fn has_same_logs(&self, other: &FeedCursor) -> bool {
+        self.is_equal_or(other, ChangeCursor::has_same_log)
+    }
+
+    /// Whether a client may take `later` if none of its keys has changed in between.
+    pub(super) fn may_adopt(&self, later: &FeedCursor) -> bool {
+        self.is_equal_or(later, ChangeCursor::may_adopt)
+    }
+
+    /// Whether both have the same partitions, and `holds` for the cursors of each that differ.
+    fn is_equal_or(&self, other: &FeedCursor, holds: fn(&ChangeCursor, &ChangeCursor) -> bool) -> bool {
+        let fits = |one: &Bytes, other: &Bytes| {
+            let decoded = || changes::decode(one).zip(changes::decode(other));
+            one == other || decoded().is_some_and(|(one, other)| holds(&one, &other))
+        };
+        self.0.len() == other.0.len()
+            && self.0.iter().zip(&other.0).all(|(one, other)| one.0 == other.0 && fits(&one.1, &other.1))
     }
 
     /// An encoded cursor that is valid for no partition, so that its client has to start over.

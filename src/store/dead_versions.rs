@@ -33,15 +33,6 @@ impl Store {
         disk: &dyn Read,
         partitions: &[PartitionId],
     ) -> Result<bool, StorageError> {
-        for number in partitions.iter().filter_map(|id| self.0.placement.number(*id)) {
-            if !partition::is_readable(disk, number)? {
-                return Ok(false);
-            }
-        }
-        Ok(true)
+        partition::are_readable(disk, partitions.iter().filter_map(|id| self.0.placement.number(*id)))
     }
 }
-
-#[cfg(test)]
-#[path = "dead_versions_tests.rs"]
-mod tests;

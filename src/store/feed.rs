@@ -27,7 +27,7 @@ pub(super) const NO_KEYS: StepBounds = StepBounds { keys_max: 0, bytes_max: 0 };
 /// Maximum number of log entries of other keys that one step passes on a snapshot.
 const PASSED_ENTRIES_MAX: usize = 65_536;
 /// Maximum interval between two reads of the disk, even if no notification about new data arrives.
-const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
+pub(super) const LOOK_INTERVAL_MAX: Duration = Duration::from_secs(5);
 /// The longest pause between two looks at partitions.
 const PARTITIONS_INTERVAL: Duration = Duration::from_millis(100);
 /// A look at partitions occupies the loops of nodes. The next one waits for this many times its duration.
@@ -35,15 +35,14 @@ const PAUSE_FACTOR: u32 = 10;
 /// Pause after a look for notifications has failed.
 pub(super) const RETRY_PAUSE: Duration = Duration::from_secs(1);
 
-/// The changes that a client has not received yet.
+/// The changes that a reader has not received yet. Each change of the store wakes it, so clients use it through a
+/// [`FeedFollower`](super::follower::FeedFollower).
 pub(crate) struct Feed {
-    store: Store,
+    pub(super) store: Store,
     cursor: FeedCursor,
-    prefix: Vec<u8>,
+    pub(super) prefix: Vec<u8>,
     bounds: StepBounds,
-    /// Whether the client keeps no state, and only wants to hear of changes. Those of unreachable partitions then come
-    /// later than others, and a reset leads to the present instead of the beginning.
-    is_stateless: bool,
+    purpose: FeedPurpose,
     /// Changes when there may be new changes.
     turns: watch::Receiver<u64>,
     /// The earliest time of the next look at partitions.
@@ -54,7 +53,20 @@ pub(crate) struct Feed {
     kept: Option<CursorId>,
 }
 
+/// The use that a reader makes of the changes.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum FeedPurpose {
+    /// It keeps a copy of the keys.
+    Mirror,
+    /// It keeps no state, and only wants to hear of changes. Those of unreachable partitions come later than others, and a
+    /// reset leads to the present instead of the beginning.
+    Notifications,
+    /// Like `Notifications`, but the rows may lack their versions.
+    Keys,
+}
+
 /// Some changes.
+#[derive(Default)]
 pub(crate) struct FeedStep {
     /// The changed keys with their current versions.
     pub rows: Vec<KeyRow>,
@@ -64,6 +76,8 @@ pub(crate) struct FeedStep {
     pub is_whole: bool,
     /// Whether the client has to discard its state before it applies these changes.
     pub is_reset: bool,
+    /// Whether unreachable partitions were left out. A mirror gets an error instead.
+    pub is_partial: bool,
 }
 
 impl Store {
@@ -115,13 +129,18 @@ impl Store {
 
     /// The changes from now on, for a client that keeps no state.
     pub(crate) async fn notifications(&self, prefix: &[u8]) -> Result<Feed, StoreError> {
-        Ok(Feed { is_stateless: true, ..self.feed_from_now(prefix, SMALL_STEP).await? })
+        Ok(Feed { purpose: FeedPurpose::Notifications, ..self.feed_from_now(prefix, SMALL_STEP).await? })
     }
 
     /// Like [`Store::notifications`], but it takes large steps, begins with a reset, and cannot fail to begin.
     pub(super) fn all_notifications(&self, prefix: &[u8]) -> Feed {
         let bounds = StepBounds { keys_max: 4096, bytes_max: 1 << 20 };
-        Feed { is_stateless: true, is_reset: true, ..self.new_feed(prefix, bounds) }
+        Feed { purpose: FeedPurpose::Notifications, is_reset: true, ..self.new_feed(prefix, bounds) }
+    }
+
+    /// Like [`Store::all_notifications`], for a reader that needs only the keys.
+    pub(super) fn changed_keys(&self, prefix: &[u8]) -> Feed {
+        Feed { purpose: FeedPurpose::Keys, ..self.all_notifications(prefix) }
     }
 
     /// Fails if this node is still copying keys with this prefix.
@@ -137,7 +156,7 @@ impl Store {
             cursor: FeedCursor::for_all(&self.partitions_below(prefix), &[]),
             prefix: prefix.to_vec(),
             bounds,
-            is_stateless: false,
+            purpose: FeedPurpose::Mirror,
             turns: if self.is_partitioned() {
                 self.0.change_signal.subscribe()
             } else {
@@ -169,7 +188,7 @@ impl Store {
         prefix: &[u8],
         cursor: &FeedCursor,
         bounds: StepBounds,
-        is_partial: bool,
+        purpose: FeedPurpose,
     ) -> Result<(Vec<PartitionChanges>, u64), StoreError> {
         let after = cursor.0.clone();
         if !self.is_partitioned() {
@@ -179,7 +198,8 @@ impl Store {
                     if is_filling {
                         return Ok(Err(StoreError::filling()));
                     }
-                    let keys = FollowedKeys { prefix: &prefix, passed_max: PASSED_ENTRIES_MAX };
+                    let has_records = purpose != FeedPurpose::Keys;
+                    let keys = FollowedKeys { prefix: &prefix, passed_max: PASSED_ENTRIES_MAX, has_records };
                     let changes = scan::changes_of(disk, PartitionId::UNPLACED, &after[0].1, bounds, keys)?;
                     Ok(Ok((vec![changes], disk::read_millis(disk, store.now())?)))
                 })?
@@ -189,6 +209,7 @@ impl Store {
         let after = change_filter::with_prefix(after, prefix);
         let small = |number: usize| u32::try_from(number).unwrap_or(u32::MAX);
         let (keys_max, bytes_max) = (small(bounds.keys_max), small(bounds.bytes_max));
+        let is_partial = purpose != FeedPurpose::Mirror;
         match self.ask(Request::Changes { after, keys_max, bytes_max, is_partial }, Duration::ZERO).await? {
             Reply::Changes(changes) => Ok((changes, self.millis()?)),
             other => Err(StoreError::unexpected(&other)),
@@ -202,19 +223,14 @@ impl Feed {
     pub async fn look(&mut self) -> Result<Option<FeedStep>, StoreError> {
         self.turns.mark_unchanged();
         loop {
-            if self.is_reset && self.is_stateless {
+            if self.is_reset && self.purpose != FeedPurpose::Mirror {
                 self.skip_to_now().await?;
                 self.is_reset = false;
-                return Ok(Some(FeedStep {
-                    rows: Vec::new(),
-                    elements: Vec::new(),
-                    is_whole: false,
-                    is_reset: true,
-                }));
+                return Ok(Some(FeedStep { is_reset: true, ..FeedStep::default() }));
             }
             let began = self.store.uptime();
             let (parts, millis) =
-                self.store.changes_after(&self.prefix, &self.cursor, self.bounds, self.is_stateless).await?;
+                self.store.changes_after(&self.prefix, &self.cursor, self.bounds, self.purpose).await?;
             self.next_look =
                 began + (self.store.uptime().since(began) * PAUSE_FACTOR).min(PARTITIONS_INTERVAL);
             // A client cannot go on while one partition is behind. Otherwise, it would never start over while the others
@@ -236,15 +252,22 @@ impl Feed {
     fn step(&mut self, parts: Vec<PartitionChanges>, millis: u64) -> FeedStep {
         self.cursor.advance(&parts);
         let is_whole = parts.iter().all(|part| part.is_whole);
+        let is_partial = parts.len() < self.cursor.0.len();
         let records = parts.into_iter().flat_map(|part| part.changes);
         let wanted = records.filter(|record| record.key.as_bytes().starts_with(&self.prefix));
         let rows = wanted.map(|record| KeyRow::of(record, &self.store.0.policies, millis));
         let (rows, elements) = rows.partition(|row| row.key.row_part().is_none());
-        FeedStep { rows, elements, is_whole, is_reset: std::mem::take(&mut self.is_reset) }
+        FeedStep { rows, elements, is_whole, is_reset: std::mem::take(&mut self.is_reset), is_partial }
+    }
+
+    /// Moves to the cursor of another reader, which has reached the end of the changes and has found none for this feed.
+    pub(super) fn adopt(&mut self, cursor: &FeedCursor) -> FeedStep {
+        self.cursor.clone_from(cursor);
+        FeedStep { is_whole: true, ..FeedStep::default() }
     }
 
     async fn skip_to_now(&mut self) -> Result<(), StoreError> {
-        let (ends, _) = self.store.changes_after(b"", &self.cursor, NO_KEYS, self.is_stateless).await?;
+        let (ends, _) = self.store.changes_after(b"", &self.cursor, NO_KEYS, self.purpose).await?;
         self.cursor.advance(&ends);
         Ok(())
     }

@@ -74,7 +74,8 @@ impl Store {
 impl ListQuery {
     /// The keys that are left after the previous page.
     fn span(&self) -> KeySpan {
-        let span = KeySpan::prefix(&self.prefix).starting_at(self.start.as_deref()).live();
+        let span =
+            KeySpan::prefix(&self.prefix).starting_at(self.start.as_deref()).live().limited_to(self.limit);
         let span = if self.keys_only { span.without_values() } else { span };
         span.ending_before(self.end.as_deref()).reversed(self.reverse).after(self.after.as_ref())
     }

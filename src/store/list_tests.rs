@@ -2,16 +2,19 @@ use proptest::collection::{btree_map, vec};
 use proptest::prelude::*;
 
 use super::*;
-use crate::model::{Dot, Origin, Policies, Row, Stamp, WallTime, key};
+use crate::model::{Dot, Origin, PartitionId, Policies, Row, Stamp, WallTime, key};
+use crate::node::scan::needed_records;
 use crate::storage::memory::Memory;
-use crate::storage::{Batch, Storage, rows};
+use crate::storage::rows::walk::RecordNeed;
+use crate::storage::{Batch, Read, Storage, Table, rows};
 use crate::store::scan::{PAGE_ROWS_MAX, Walk};
+use crate::testing::counted_reads::count_rows;
 
 fn page_of(query: &ListQuery, store: &Memory, has_time: &mut dyn FnMut() -> bool) -> ScannedPage<ListPage> {
     let (span, query) = (query.span(), query.clone());
     let mut walk =
         Walk::new(span, ListPage::default(), move |page: &mut ListPage, row| Ok(query.add(page, row)));
-    walk.read(store, &Policies::default(), 1500, has_time).unwrap();
+    walk.read(store, &[PartitionId::UNPLACED], &Policies::default(), 1500, has_time).unwrap();
     walk.into_page()
 }
 
@@ -173,4 +176,56 @@ fn many_tombstones_are_scanned_in_bounded_steps() {
     assert!(page.found.items.is_empty() && page.next.is_some());
     let (items, _, pages) = walk(&query, &store, &mut || true);
     assert_eq!((items, pages), (vec!["z".to_owned()], 2));
+}
+
+/// A store with 4,096 keys in 16 directories, spread over this many partitions.
+fn partitioned(count: u64) -> (Memory, Vec<PartitionId>) {
+    let mut store = Memory::default();
+    let partitions = Vec::from_iter((1..=count).map(PartitionId));
+    for number in 0..4096 {
+        let key = Key::from_path(&format!("{:02}/{number:04}", number / 256)).unwrap();
+        let partition = partitions[(xxh3_64(key.as_bytes()) % count) as usize];
+        let mut batch = Batch::default();
+        let place = crate::storage::partition::place(partition, Table::Records, key.as_bytes());
+        batch.put(Table::Partitions, place, rows::encode_record(&key, &version(number + 1, false, None, 9)));
+        store.apply(batch).unwrap();
+    }
+    (store, partitions)
+}
+
+#[test]
+fn a_page_of_many_partitions_is_that_of_one_and_reads_few_rows_beyond_its_own() {
+    let stores = [1, 64].map(partitioned);
+    for (limit, delimiter, rows_max) in [(10, "", 3 * 64), (1000, "", 2500), (5, "/", 20 * 64)] {
+        for reverse in [false, true] {
+            let query = ListQuery { limit, reverse, delimiter: delimiter.into(), ..ListQuery::default() };
+            let [(one, _), (many, rows)] = stores.each_ref().map(|(store, partitions)| {
+                let listing = query.clone();
+                let add = move |page: &mut ListPage, row| Ok(listing.add(page, row));
+                let mut walk = Walk::new(query.span(), ListPage::default(), add);
+                let read =
+                    |disk: &dyn Read| walk.read(disk, partitions, &Policies::default(), 0, &mut || true);
+                let (read, rows) = count_rows(store, read);
+                read.unwrap();
+                let ScannedPage { found, next, .. } = walk.into_page();
+                ((Vec::from_iter(found.items.into_iter().map(|(key, _)| key)), found.groups, next), rows)
+            });
+
+            assert_eq!(one.0.len() + one.1.len(), limit);
+            assert_eq!(many, one);
+            assert!(rows <= rows_max, "{rows} rows for {query:?}");
+        }
+    }
+}
+
+#[test]
+fn a_node_reads_few_rows_beyond_those_of_its_reply() {
+    let (store, partitions) = partitioned(64);
+    let query = KeySpan::prefix(b"").query(256);
+    let read = |disk: &dyn Read| needed_records(disk, &partitions, &query, RecordNeed::ALL).unwrap();
+
+    let ((records, is_complete), rows) = count_rows(&store, read);
+
+    assert!(records.iter().map(|record| record.key.to_string()).eq((0..256).map(|at| format!("00/{at:04}"))));
+    assert!(!is_complete && rows < 4 * 256, "{rows}");
 }

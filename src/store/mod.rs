@@ -31,6 +31,7 @@ mod error;
 mod eviction;
 mod feed;
 mod first_contact;
+mod follower;
 #[cfg(feature = "server")]
 mod fresh;
 mod held_marks;
@@ -59,6 +60,7 @@ mod requests;
 mod row;
 mod scan;
 mod settings_look;
+mod shared_reader;
 mod span;
 mod state;
 mod steps;
@@ -89,14 +91,15 @@ pub(crate) use collection_rows::CollectionRows;
 #[cfg(feature = "server")]
 pub(crate) use conditions::PendingWrite;
 pub(crate) use copies::AwaitedWrites;
-pub(crate) use cursor::invalid as invalid_cursor;
+pub(crate) use cursor::{FeedCursor, invalid as invalid_cursor};
 pub(crate) use dead_sums::DeadVersions;
 pub use disk::SharedReader;
 pub(crate) use error::{Cause, Detour};
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
+pub(crate) use follower::{CURSOR_INTERVAL, FeedFollower};
 pub(crate) use held_marks::HeldMark;
-pub(crate) use history::{HistoryStep, KeyHistory};
+pub(crate) use history::{HistoryNeed, HistoryStep, KeyHistory};
 pub(crate) use holders::HolderSearch;
 pub(crate) use holds::{HoldWait, KeyHold};
 pub(crate) use key_edit::{LiveValue, NumberIncrement};
@@ -122,7 +125,8 @@ pub(crate) use tokens::{TokensError, hash as token_hash};
 pub(crate) use transact::{PendingTransaction, TransactionOrder};
 pub(crate) use transaction::{Collection, ElementNeed, ElementRange, KeyTransaction, RemoteCaller};
 pub(crate) use transfer::{
-    BackupHead, BackupRequest, BackupSize, Unpacked, decode_causality, encode_causality, unpack_format_1,
+    BackupHead, BackupRequest, BackupSize, ExportPiece, ExportRest, Unpacked, decode_causality,
+    encode_causality, unpack_format_1,
 };
 #[cfg(feature = "server")]
 pub(crate) use unsent::{UnsentPosition, UnsentWrite};

@@ -27,6 +27,7 @@ impl Store {
         // A readable partition has nothing in quarantine.
         let record = match part == RecordPart::Head && !self.policy(key).keeps_concurrent() {
             true => rows::head(&replica, key)?,
+            false if self.policy(key).is_history() => rows::recent(&replica, key)?,
             false => rows::stored_record(&replica, key)?.unwrap_or(Record::Absent),
         };
         let has_expired = match record.versions().iter().filter_map(|version| version.expires_at).min() {

@@ -5,7 +5,7 @@ use itertools::Itertools;
 use super::collection_call::CollectionCall;
 use super::cursor::FeedCursor;
 use super::error::StoreError;
-use super::feed::{NO_KEYS, SMALL_STEP};
+use super::feed::{FeedPurpose, NO_KEYS, SMALL_STEP};
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
@@ -30,7 +30,7 @@ impl Store {
         partitions.rotate_left(first);
         for partition in partitions.into_iter().take(PLACES_MAX) {
             let cursor = |cursor: Vec<u8>| FeedCursor::for_all(&[partition], &cursor);
-            let (end, _) = self.changes_after(b"", &cursor(Vec::new()), NO_KEYS, false).await?;
+            let (end, _) = self.changes_after(b"", &cursor(Vec::new()), NO_KEYS, FeedPurpose::Mirror).await?;
             let Some(end) = end.first().and_then(|part| changes::decode(part.cursor.as_ref()?)) else {
                 continue;
             };
@@ -50,7 +50,7 @@ impl Store {
         random: u64,
         database: Option<u8>,
     ) -> Result<Option<Key>, StoreError> {
-        let (parts, millis) = self.changes_after(b"", &after, SMALL_STEP, false).await?;
+        let (parts, millis) = self.changes_after(b"", &after, SMALL_STEP, FeedPurpose::Mirror).await?;
         let records = parts.into_iter().flat_map(|part| part.changes);
         let rows = records.map(|record| KeyRow::of(record, &self.0.policies, millis));
         let keys = rows

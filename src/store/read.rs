@@ -21,6 +21,9 @@ use crate::storage::partition::PartitionReader;
 use crate::storage::rows::{self, Record};
 use crate::storage::{Read, StorageError};
 
+/// Reads the record of a key, or a part of it.
+type ReadRecord = fn(&dyn Read, &Key) -> Result<Record, StorageError>;
+
 /// The live values of a key.
 pub(crate) struct LiveValues {
     /// Several only under policy `siblings`.
@@ -166,10 +169,19 @@ impl Store {
         StoreError::corrupt(key)
     }
 
-    /// All stored versions of a key. Like [`Store::read`], it lets the node repair a record that is corrupt or not
-    /// copied yet.
+    /// The stored versions of a key. The old edits of a history may be left out. Like [`Store::read`], it lets the node repair a
+    /// record that is corrupt or not copied yet.
     pub(crate) async fn row(&self, key: &Key) -> Result<KeyRow, StoreError> {
-        let (row, may_lack) = self.stored_row(key).await?;
+        self.repaired_row(key, |disk, key| rows::recent(disk, key)).await
+    }
+
+    /// Like [`Store::row`], with all old edits.
+    pub(crate) async fn whole_row(&self, key: &Key) -> Result<KeyRow, StoreError> {
+        self.repaired_row(key, |disk, key| rows::record(disk, key)).await
+    }
+
+    async fn repaired_row(&self, key: &Key, read: ReadRecord) -> Result<KeyRow, StoreError> {
+        let (row, may_lack) = self.stored_row(key, read).await?;
         if row.record == Record::Absent {
             self.check_settings()?;
         }
@@ -182,17 +194,17 @@ impl Store {
             }
             Ok(_) | Err(_) => {}
         }
-        let (row, _) = self.stored_row(key).await?;
+        let (row, _) = self.stored_row(key, read).await?;
         row.check()?;
         Ok(row)
     }
 
     /// The row on a node that serves the key, and whether that node may not have copied it yet.
-    async fn stored_row(&self, key: &Key) -> Result<(KeyRow, bool), StoreError> {
+    async fn stored_row(&self, key: &Key, read: ReadRecord) -> Result<(KeyRow, bool), StoreError> {
         let policies = &self.0.policies;
         if !self.is_placed(key) {
             return self.snapshot(|disk| {
-                let record = rows::record(disk, key)?;
+                let record = read(disk, key)?;
                 let may_lack = doubt_about(disk, key, self.policy(key), &record)?.is_some();
                 Ok((
                     KeyRow::new(key.clone(), record, policies, disk::read_millis(disk, self.now())?),
@@ -222,7 +234,7 @@ impl Store {
     /// replaced it. The node then no longer knows which versions it replaced, and an incomplete token would let them
     /// reappear.
     pub(crate) async fn token_after(&self, key: &Key, id: VersionId) -> Result<Option<Token>, StoreError> {
-        let (row, _) = self.stored_row(key).await?;
+        let (row, _) = self.stored_row(key, |disk, key| rows::recent(disk, key)).await?;
         Ok(row.versions().iter().find(|version| version.dot == id.dot).map(|version| {
             let mut context = siblings::replaces(version);
             context.insert(id.dot);

@@ -8,7 +8,8 @@ use super::error::StoreError;
 use crate::model::{Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
 use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
 use crate::protocol::conflict::{cell, order, view};
-use crate::storage::rows::Record;
+use crate::storage::rows::{Record, RowPieces};
+use crate::storage::{Read, StorageError};
 
 /// A key with its versions at one moment. Reads, scans and changes all judge expiry here, by the hybrid clock.
 #[derive(Clone, Debug)]
@@ -18,6 +19,8 @@ pub(crate) struct KeyRow {
     pub record: Record,
     /// The hybrid time of the read.
     pub millis: u64,
+    /// In a scan [with old edits](super::span::KeySpan::with_old_edits): the rest of a history whose first piece is in `record`.
+    pub rest: Option<Box<RowPieces>>,
 }
 
 /// The state of a key for a client that follows the changes.
@@ -32,7 +35,19 @@ pub(crate) enum LatestState {
 
 impl KeyRow {
     pub(super) fn new(key: Key, record: Record, policies: &Policies, millis: u64) -> KeyRow {
-        KeyRow { policy: policies.of(&key), key, record, millis }
+        KeyRow { policy: policies.of(&key), key, record, millis, rest: None }
+    }
+
+    /// Adds the old edits of a history, as far as they fit into one piece. `disk` is the source of the row.
+    pub(super) fn add_old_edits(&mut self, disk: &dyn Read) -> Result<(), StorageError> {
+        if self.versions().len() > 1
+            && let Some(mut pieces) = RowPieces::begin(disk, &self.key, self.versions())?
+        {
+            self.record =
+                pieces.next_piece(disk)?.map_or(Record::Corrupt, |versions| Record::Row(Row { versions }));
+            self.rest = (!pieces.is_complete()).then(|| Box::new(pieces));
+        }
+        Ok(())
     }
 
     /// Whether the time matters for a read of this record.

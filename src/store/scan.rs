@@ -9,9 +9,11 @@ use super::error::StoreError;
 use super::row::KeyRow;
 use super::span::{KeySpan, Position};
 use super::state::{ScanPermit, Store};
-use crate::model::{Key, KeyRecord, PartitionId, Policies, Reply, Request, UnservedPartition, Version};
-use crate::storage::Read;
-use crate::storage::rows::walk::RecordWalk;
+use crate::model::{
+    Instant, Key, KeyRecord, PartitionId, Policies, RecordQuery, Reply, Request, UnservedPartition, Version,
+};
+use crate::storage::rows::merged_walk::{self, MergedWalk};
+use crate::storage::{Read, StorageError, rows};
 
 /// A page ends after this many rows, including deleted and expired ones.
 pub(super) const PAGE_ROWS_MAX: usize = 10_000;
@@ -19,12 +21,14 @@ pub(super) const PAGE_ROWS_MAX: usize = 10_000;
 const PAGE_BYTES_MAX: usize = 64 << 20;
 /// A page ends after this time, because the storage engine cannot reuse disk pages while a snapshot is open.
 const PAGE_TIME_MAX: Duration = Duration::from_secs(1);
-/// Rows read from the disk at first; a row has up to 1 MiB.
-const BATCH: usize = 16;
+/// Rows between two looks at the clock.
+const ROWS_PER_LOOK: usize = 16;
 /// Rows read at a time after a group: only the first row of each group is needed.
 const BATCH_IN_GROUPS: usize = 2;
-/// Rows that other nodes are asked for at a time. They bound their replies in bytes.
-const BATCH_OF_PARTITIONS: u32 = 256;
+/// Rows that other nodes are asked for after a batch that has ended within a group.
+const ASKED_IN_GROUPS: usize = 16;
+/// Maximum number of rows that other nodes are asked for at a time. They bound their replies in bytes.
+const ASKED_MAX: usize = 1024;
 
 /// How a scan goes on after a row.
 #[derive(Default)]
@@ -69,12 +73,14 @@ pub(super) struct Walk<T, F> {
     rows: usize,
     bytes: usize,
     is_full: bool,
+    /// Whether the last row was of no use, because its group is left out.
+    is_in_group: bool,
     unserved: BTreeMap<PartitionId, UnservedPartition>,
 }
 
 impl Store {
-    /// Shows `visit` the rows of one page. Without placement rules, they come from one snapshot. If `is_partial`,
-    /// partitions that no reachable node serves are left out.
+    /// Shows `visit` the rows of one page. They come from one snapshot if this node serves all their partitions. If
+    /// `is_partial`, partitions that no reachable node serves are left out.
     pub(crate) async fn scan_page<T: Send + 'static>(
         &self,
         span: KeySpan,
@@ -129,23 +135,58 @@ impl Store {
             self.check_settings()?;
         }
         let ends = self.0.clock.now().mono + PAGE_TIME_MAX;
-        if !self.is_partitioned() {
+        let partitions = self.partitions_below(&crate::partitioned::common_prefix(&walk.rest().query(0)));
+        if !self.is_partitioned() || self.snapshot(|disk| self.has_all_rows(disk, &partitions))? {
             let permit = permit.clone();
             let read = move |store: &Store| {
                 let _permit = permit;
-                store.snapshot_of_keys(|disk, is_filling| {
-                    if is_filling {
-                        return Ok(Err(StoreError::filling()));
-                    }
-                    let millis = disk::read_millis(disk, store.now())?;
-                    let mut has_time = || store.0.clock.now().mono < ends;
-                    Ok(walk.read(disk, &store.0.policies, millis, &mut has_time).map(|()| walk))
-                })?
+                let is_read = store.read_snapshot(&mut walk, &partitions, ends)?;
+                Ok((walk, is_read))
             };
-            return self.blocking(read).await;
+            match self.blocking(read).await? {
+                (read, true) => return Ok(read),
+                (unread, false) => walk = unread,
+            }
         }
+        self.walk_nodes(walk, is_partial, ends).await
+    }
+
+    /// Whether a snapshot has all rows of these partitions.
+    fn has_all_rows(&self, disk: &dyn Read, partitions: &[PartitionId]) -> Result<bool, StorageError> {
+        let lacks_unplaced = partitions.contains(&PartitionId::UNPLACED) && rows::may_lack_keys(disk)?;
+        Ok(!lacks_unplaced && self.are_readable(disk, partitions)?)
+    }
+
+    /// Reads a page from this node's disk. Returns false, and reads nothing, if other nodes have to be asked.
+    fn read_snapshot<T, F: RowVisitor<T>>(
+        &self,
+        walk: &mut Walk<T, F>,
+        partitions: &[PartitionId],
+        ends: Instant,
+    ) -> Result<bool, StoreError> {
+        self.snapshot_of_keys(|disk, is_filling| {
+            if self.is_partitioned() {
+                if !self.has_all_rows(disk, partitions)? {
+                    return Ok(Ok(false));
+                }
+            } else if is_filling {
+                return Ok(Err(StoreError::filling()));
+            }
+            let millis = disk::read_millis(disk, self.now())?;
+            let mut has_time = || self.0.clock.now().mono < ends;
+            Ok(walk.read(disk, partitions, &self.0.policies, millis, &mut has_time).map(|()| true))
+        })?
+    }
+
+    /// Reads a page in batches from the nodes that serve its partitions.
+    async fn walk_nodes<T: Send + 'static, F: RowVisitor<T>>(
+        &self,
+        mut walk: Walk<T, F>,
+        is_partial: bool,
+        ends: Instant,
+    ) -> Result<Walk<T, F>, StoreError> {
         while !walk.is_over() {
-            let query = walk.rest().query(BATCH_OF_PARTITIONS);
+            let query = walk.next_query();
             let need = walk.span.need(self.millis()?);
             let request = match need.live_at.filter(|_| !is_partial) {
                 Some(millis) => {
@@ -158,7 +199,7 @@ impl Store {
                 need.folds_at.filter(|_| is_partial && records.iter().any(|it| it.key.row_part().is_some()))
             {
                 // Only the nodes with the index can show collections, and this request takes no unserved partitions.
-                let query = walk.rest().query(BATCH_OF_PARTITIONS);
+                let query = walk.next_query();
                 let mut partitions = self.partitions_below(&crate::partitioned::common_prefix(&query));
                 partitions.retain(|id| unserved.iter().all(|other| other.id != *id));
                 let request = Request::ListLive { partitions, query, millis, has_values: need.has_values };
@@ -194,50 +235,75 @@ impl Store {
 impl<T, F: RowVisitor<T>> Walk<T, F> {
     pub fn new(span: KeySpan, found: T, visit: F) -> Walk<T, F> {
         let (last, following, unserved) = (None, None, BTreeMap::new());
-        Walk { span, found, visit, last, following, rows: 0, bytes: 0, is_full: false, unserved }
+        Walk {
+            span,
+            found,
+            visit,
+            last,
+            following,
+            rows: 0,
+            bytes: 0,
+            is_full: false,
+            is_in_group: false,
+            unserved,
+        }
     }
 
-    /// Reads rows from a disk until the page is full, a limit is reached, or no row is left.
+    /// Reads the rows of these partitions from a disk until the page is full, a limit is reached, or no row is left. Only the keys
+    /// without a partition may be in quarantine.
     pub fn read(
         &mut self,
         disk: &dyn Read,
+        partitions: &[PartitionId],
         policies: &Policies,
         millis: u64,
         has_time: &mut dyn FnMut() -> bool,
     ) -> Result<(), StoreError> {
-        while !self.is_over() {
-            let batch = match self.last {
-                _ if self.is_full => 1,
-                Some(Position::Group(_)) => BATCH_IN_GROUPS,
-                Some(Position::Key(_)) | None => BATCH,
-            };
-            let mut rows = RecordWalk::new(
-                disk,
-                self.rest().range(),
-                self.span.is_reverse(),
-                self.span.need(millis),
-                batch,
-            )
-            .listed();
-            loop {
-                let Some((key, mut record)) = rows.next().transpose()? else { return Ok(()) };
-                if record.versions().is_empty() {
-                    record = crate::collections::fill_head(disk, &key, record, millis)?;
-                }
-                let is_passed = self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes()));
-                self.take(KeyRow::new(key, record, policies, millis))?;
-                self.is_full |= self.rows.is_multiple_of(BATCH) && !has_time();
-                if is_passed || self.following.is_some() {
+        if self.is_over() {
+            return Ok(());
+        }
+        let replicas = merged_walk::replicas(disk, partitions);
+        let rest = self.rest();
+        let query = rest.merged_query(millis, self.span.expected_rows());
+        let mut rows = MergedWalk::new(&replicas, query, |at| partitions[at] == PartitionId::UNPLACED)?;
+        while self.following.is_none() {
+            let Some((key, mut record, replica)) = rows.next_record()? else { break };
+            if self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes())) {
+                let rest = self.rest();
+                if rest.is_empty() {
                     break;
                 }
+                rows.narrow_current(rest.merged_query(millis, BATCH_IN_GROUPS))?;
+                continue;
             }
+            if record.versions().is_empty() {
+                record = crate::collections::fill_head(replica, &key, record, millis)?;
+            }
+            let mut row = KeyRow::new(key, record, policies, millis);
+            if self.span.has_old_edits() && !self.is_full {
+                row.add_old_edits(replica)?;
+            }
+            self.take(row)?;
+            self.is_full |= self.rows.is_multiple_of(ROWS_PER_LOOK) && !has_time();
         }
         Ok(())
     }
 
+    /// The next batch from other nodes. It grows with the rows that the page has had, because these were not enough.
+    fn next_query(&self) -> RecordQuery {
+        let rows = match self.span.expected_rows().saturating_sub(self.rows) {
+            _ if self.is_full => 1,
+            _ if self.is_in_group => ASKED_IN_GROUPS,
+            0 => self.rows,
+            missing => missing.max(self.rows),
+        };
+        self.rest().query(rows.min(ASKED_MAX) as u32)
+    }
+
     /// Visits a row. The page ends only before a further row, which saves the client of the last page a request.
     fn take(&mut self, mut row: KeyRow) -> Result<(), StoreError> {
-        if self.last.as_ref().is_some_and(|last| last.covers(row.key.as_bytes())) {
+        self.is_in_group = self.last.as_ref().is_some_and(|last| last.covers(row.key.as_bytes()));
+        if self.is_in_group {
             return Ok(());
         }
         if self.is_full {

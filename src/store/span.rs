@@ -6,7 +6,11 @@ use bytes::Bytes;
 
 use crate::model::{Key, RecordQuery};
 use crate::storage::Range;
+use crate::storage::rows::merged_walk::MergedQuery;
 use crate::storage::rows::walk::RecordNeed;
+
+/// The number of rows that a page probably has if its reader names no limit.
+const EXPECTED_ROWS: usize = 512;
 
 /// The keys from `from` (inclusive) to `to` (exclusive), in one direction.
 #[derive(Clone, Debug)]
@@ -17,6 +21,8 @@ pub(crate) struct KeySpan {
     is_live: bool,
     folds: bool,
     has_values: bool,
+    has_old_edits: bool,
+    expected_rows: usize,
 }
 
 /// A place between keys. A scan continues after it.
@@ -37,6 +43,8 @@ impl KeySpan {
             is_live: false,
             folds: false,
             has_values: true,
+            has_old_edits: false,
+            expected_rows: EXPECTED_ROWS,
         }
     }
 
@@ -69,6 +77,25 @@ impl KeySpan {
     /// Lets a scan show large values as empty.
     pub fn without_values(self) -> KeySpan {
         KeySpan { has_values: false, ..self }
+    }
+
+    /// Tells a scan that its reader stops after about this many keys, so that it reads few others.
+    pub fn limited_to(self, keys: usize) -> KeySpan {
+        // A page ends at the key that follows it.
+        KeySpan { expected_rows: keys.saturating_add(1), ..self }
+    }
+
+    pub(super) fn expected_rows(&self) -> usize {
+        self.expected_rows
+    }
+
+    /// Lets a scan read the old edits of histories. Other scans may leave them out.
+    pub(super) fn with_old_edits(self) -> KeySpan {
+        KeySpan { has_old_edits: true, ..self }
+    }
+
+    pub(super) fn has_old_edits(&self) -> bool {
+        self.has_old_edits
     }
 
     pub(super) fn need(&self, millis: u64) -> RecordNeed {
@@ -105,8 +132,8 @@ impl KeySpan {
         *self.from <= *key.as_bytes() && self.to.as_deref().is_none_or(|to| key.as_bytes() < to)
     }
 
-    pub(super) fn is_reverse(&self) -> bool {
-        self.is_reverse
+    pub(super) fn merged_query(&self, millis: u64, expected: usize) -> MergedQuery<'_> {
+        MergedQuery { range: self.range(), reverse: self.is_reverse, need: self.need(millis), expected }
     }
 
     pub(super) fn range(&self) -> Range<'_> {

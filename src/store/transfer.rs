@@ -8,10 +8,12 @@ use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::Store;
-use crate::model::{DotSet, Entry, Imported, Key, PartitionId, Reply, Request, Version};
+use crate::model::{DotSet, Entry, Imported, Key, PartitionId, Refusal, Reply, Request, Version};
 pub(crate) use crate::storage::backup::BackupSize;
 use crate::storage::backup::{self, BackupError, Coverage};
 pub(crate) use crate::storage::format1::{Unpacked, unpack as unpack_format_1};
+use crate::storage::partition::PartitionReader;
+use crate::storage::rows::RowPieces;
 pub(crate) use crate::storage::rows::{decode_causality, encode_causality};
 use crate::storage::{Read, Table, rows};
 
@@ -30,23 +32,85 @@ pub(crate) struct BackupHead {
     pub gap: Option<String>,
 }
 
+/// The part of an export that is left.
+pub(crate) struct ExportRest {
+    /// A history whose first pieces are exported.
+    begun: Option<Box<RowPieces>>,
+    keys: Option<KeySpan>,
+}
+
+/// Versions of a key in an export, in dot order. Only a history has several pieces, and only its first one is never empty.
+pub(crate) struct ExportPiece<'a> {
+    pub key: &'a Key,
+    pub versions: &'a [Version],
+    pub is_first: bool,
+    pub is_last: bool,
+}
+
+impl ExportRest {
+    /// All keys with a prefix.
+    pub fn prefix(prefix: &[u8]) -> ExportRest {
+        ExportRest { begun: None, keys: Some(KeySpan::prefix(prefix).with_old_edits()) }
+    }
+}
+
 impl Store {
-    /// One page of an export, and the keys after it. `add` writes a key into the page, and says whether that is full.
+    /// One page of an export, and the rest. `add` writes a piece into the page, and says whether that is full.
     pub(crate) async fn export_page<T: Default + Send + 'static>(
         &self,
+        rest: ExportRest,
+        add: fn(&mut T, ExportPiece<'_>) -> bool,
+    ) -> Result<(T, Option<ExportRest>), StoreError> {
+        let (page, rest) = match rest {
+            ExportRest { begun: Some(pieces), keys } => {
+                let (page, begun) = self.heavy(move |store| store.export_piece(pieces, add)).await?;
+                (page, ExportRest { begun, keys })
+            }
+            ExportRest { keys: Some(span), .. } => self.export_keys(span, add).await?,
+            ended => (T::default(), ended),
+        };
+        Ok((page, Some(rest).filter(|rest| rest.begun.is_some() || rest.keys.is_some())))
+    }
+
+    async fn export_keys<T: Default + Send + 'static>(
+        &self,
         span: KeySpan,
-        add: fn(&mut T, &Key, &[Version]) -> bool,
-    ) -> Result<(T, Option<KeySpan>), StoreError> {
+        add: fn(&mut T, ExportPiece<'_>) -> bool,
+    ) -> Result<(T, ExportRest), StoreError> {
         let store = self.clone();
-        let visit = move |page: &mut T, row: KeyRow| {
+        let visit = move |(page, begun): &mut (T, Option<Box<RowPieces>>), mut row: KeyRow| {
             if row.is_corrupt() {
                 return Err(store.corrupt_record(&row.key));
             }
-            let versions = row.unexpired();
-            Visit::until(!versions.is_empty() && add(page, &row.key, &versions))
+            *begun = row.rest.take();
+            let is_last = begun.is_none();
+            let versions = if is_last { row.unexpired() } else { row.versions().into() };
+            let piece = ExportPiece { key: &row.key, versions: &versions, is_first: true, is_last };
+            let is_full = !versions.is_empty() && add(page, piece);
+            Visit::until(is_full || !is_last)
         };
-        let page = self.scan_page(span.clone(), false, T::default(), visit).await?;
-        Ok((page.found, page.next.map(|(last, _)| span.after(Some(&last)))))
+        let scanned = self.scan_page(span.clone(), false, (T::default(), None), visit).await?;
+        let (page, begun) = scanned.found;
+        Ok((page, ExportRest { begun, keys: scanned.next.map(|(last, _)| span.after(Some(&last))) }))
+    }
+
+    /// A page with the next piece of a history, and the pieces after it.
+    fn export_piece<T: Default>(
+        &self,
+        mut pieces: Box<RowPieces>,
+        add: fn(&mut T, ExportPiece<'_>) -> bool,
+    ) -> Result<(T, Option<Box<RowPieces>>), StoreError> {
+        let partition = self.partition_of(pieces.key());
+        let piece = self.snapshot(|disk| {
+            let is_here = self.are_readable(disk, &[partition])?;
+            is_here.then(|| pieces.next_piece(&PartitionReader::new(disk, partition))).transpose()
+        })?;
+        let piece = piece.ok_or(Refusal::NotServing(partition))?;
+        let versions = piece.ok_or_else(|| self.corrupt_record(pieces.key()))?;
+        let mut page = T::default();
+        let is_last = pieces.is_complete();
+        add(&mut page, ExportPiece { key: pieces.key(), versions: &versions, is_first: false, is_last });
+        Ok((page, (!is_last).then_some(pieces)))
     }
 
     /// The unexpired versions of the keys with a prefix, read in small pages.
@@ -54,13 +118,14 @@ impl Store {
     #[doc(hidden)]
     pub async fn export(&self, prefix: &[u8]) -> Result<Vec<Entry>, StoreError> {
         const PAGE_ENTRIES_MAX: usize = 32;
-        let add = |page: &mut Vec<Entry>, key: &Key, versions: &[Version]| {
+        let add = |page: &mut Vec<Entry>, ExportPiece { key, versions, .. }: ExportPiece<'_>| {
             page.extend(versions.iter().map(|version| Entry { key: key.clone(), version: version.clone() }));
             page.len() >= PAGE_ENTRIES_MAX
         };
-        let (mut entries, mut rest) = (Vec::new(), Some(KeySpan::prefix(super::options::key_part(&prefix))));
-        while let Some(span) = rest {
-            let (page, next) = self.export_page(span, add).await?;
+        let mut entries = Vec::new();
+        let mut rest = Some(ExportRest::prefix(super::options::key_part(&prefix)));
+        while let Some(left) = rest {
+            let (page, next) = self.export_page(left, add).await?;
             entries.extend(page);
             rest = next;
         }

@@ -7,7 +7,8 @@ use bytes::Bytes;
 use itertools::Itertools;
 
 use super::error::StoreError;
-use super::feed::{Feed, FeedStep, KEYS_MAX, StepBounds};
+use super::feed::{FeedStep, KEYS_MAX, StepBounds};
+use super::follower::FeedFollower;
 use super::options::key_part;
 use super::state::Store;
 use super::value::KeyValue;
@@ -21,7 +22,7 @@ const BOUNDS: StepBounds = StepBounds { keys_max: KEYS_MAX, bytes_max: 2 << 20 }
 /// The latest state of each key always arrives; states in between may be left out. Expiry is no change: a value says
 /// when it expires. The node keeps no queue, so a slow program costs it nothing.
 pub struct Watch {
-    feed: Feed,
+    follower: FeedFollower,
     has_collections: bool,
     /// Whether the last changes were current.
     is_current: bool,
@@ -82,7 +83,8 @@ impl Store {
 
     /// Follows the keys that start with `prefix`: first all that exist, then their changes.
     pub fn watch(&self, prefix: impl AsRef<[u8]>) -> Watch {
-        Watch { feed: self.new_feed(key_part(&prefix), BOUNDS), has_collections: false, is_current: false }
+        let follower = FeedFollower::new(self.new_feed(key_part(&prefix), BOUNDS));
+        Watch { follower, has_collections: false, is_current: false }
     }
 
     /// Continues after a [`Watch::cursor`] for the same prefix. It may come from another node or process.
@@ -91,7 +93,7 @@ impl Store {
     /// `Invalid` if the bytes are no cursor.
     pub fn watch_after(&self, prefix: impl AsRef<[u8]>, cursor: &[u8]) -> Result<Watch, StoreError> {
         Ok(Watch {
-            feed: self.feed_after(key_part(&prefix), cursor, BOUNDS)?,
+            follower: FeedFollower::new(self.feed_after(key_part(&prefix), cursor, BOUNDS)?),
             has_collections: false,
             is_current: false,
         })
@@ -113,8 +115,8 @@ impl Watch {
     /// the node has stopped.
     pub async fn next(&mut self) -> Result<Changes, StoreError> {
         loop {
-            let Some(step) = self.feed.look().await? else {
-                self.feed.wait(Duration::MAX).await?;
+            let Some(step) = self.follower.look().await? else {
+                self.follower.wait(Duration::MAX).await?;
                 continue;
             };
             let collections = if self.has_collections { step.collections() } else { Vec::new() };
@@ -124,7 +126,7 @@ impl Watch {
                 && (!step.is_whole || self.is_current)
             {
                 if step.is_whole {
-                    self.feed.wait(Duration::MAX).await?;
+                    self.follower.wait(Duration::MAX).await?;
                 }
                 continue;
             }
@@ -135,7 +137,7 @@ impl Watch {
 
     /// The place after the changes so far. Store it together with the copy.
     pub fn cursor(&self) -> Bytes {
-        self.feed.full_cursor().into()
+        self.follower.feed().full_cursor().into()
     }
 }
 

@@ -471,12 +471,14 @@ fn revocations() -> impl Strategy<Value = Message> {
 }
 
 fn reservation() -> impl Strategy<Value = Message> {
-    (0_u64..3, key(), stamp(), vec(entry(), 0..2), 0..4).prop_map(|(poll, key, stamp, entries, kind)| {
+    (0_u64..3, key(), stamp(), vec(entry(), 0..2), 0..5).prop_map(|(poll, key, stamp, entries, kind)| {
+        let spared = entries.iter().map(|entry| entry.version.dot).collect();
         match kind {
-            0 => Message::Reserve(ReadRequest { poll, key }, stamp),
+            0 => Message::Reserve(ReadRequest { poll, key }, stamp, spared),
             1 => Message::ReservedWrite(Repair { entries }, poll),
             2 => Message::ReservationReply(poll, ReservationState::Overtaken(stamp)),
-            _ => Message::ReservationReply(poll, ReservationState::Fulfilled),
+            3 => Message::ReservationReply(poll, ReservationState::Fulfilled),
+            _ => Message::SparingReadRequest(ReadRequest { poll, key }, spared),
         }
     })
 }

@@ -16,6 +16,8 @@ mod copies;
 pub(crate) mod counted_reads;
 pub mod golden;
 #[cfg(test)]
+pub(crate) mod histories;
+#[cfg(test)]
 mod notation;
 #[cfg(test)]
 pub mod partitions;

@@ -427,7 +427,9 @@ impl Play {
             Message::Pull(Pull { request, .. }) => peer.giving = *request,
             Message::StepEnd(StepEnd { position, .. }) => peer.position = Some(*position),
             Message::VoteRequest(VoteRequest { poll, .. }) => peer.poll = *poll,
-            Message::ReadRequest(request) => peer.poll = request.poll,
+            Message::ReadRequest(request) | Message::SparingReadRequest(request, _) => {
+                peer.poll = request.poll
+            }
             Message::Handshake(Handshake { handshake_id, .. })
             | Message::LeveledHandshake(Handshake { handshake_id, .. }, _) => {
                 peer.handshake_id = *handshake_id
@@ -472,7 +474,7 @@ impl Play {
             Message::SyncOpen(_) => "sync-open".into(),
             Message::SyncEqual(_) => "sync-same".into(),
             Message::Sync(sync) => format!("sync-message {}", self.origins.show_entries(&sync.entries)),
-            Message::ReadRequest(_) => "read-ask".into(),
+            Message::ReadRequest(_) | Message::SparingReadRequest(..) => "read-ask".into(),
             Message::Reserve(..) => "reserve".into(),
             Message::ReservedWrite(..) => "reserved-write".into(),
             Message::ReservationReply(_, state) => format!("reservation {state:?}"),

@@ -354,6 +354,12 @@ fn asks_for_rows(message: &Message) -> bool {
         Message::Bundle(all) => all.iter().any(asks_for_rows),
         Message::Partition(inner) => asks_for_rows(&inner.message),
         Message::Data(inner) | Message::TestifiedData(inner, _) => asks_for_rows(&inner.data),
-        _ => matches!(message, Message::ForwardedRequest(_) | Message::ReadRequest(_) | Message::Reserve(..)),
+        _ => matches!(
+            message,
+            Message::ForwardedRequest(_)
+                | Message::ReadRequest(_)
+                | Message::SparingReadRequest(..)
+                | Message::Reserve(..)
+        ),
     }
 }

@@ -17,7 +17,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         Message::Sync(message) => message.entries.iter().map(|entry| &entry.key).collect(),
         Message::VoteRequest(VoteRequest { key, .. })
         | Message::ReadRequest(ReadRequest { key, .. })
-        | Message::Reserve(ReadRequest { key, .. }, _) => {
+        | Message::SparingReadRequest(ReadRequest { key, .. }, _)
+        | Message::Reserve(ReadRequest { key, .. }, ..) => {
             vec![key]
         }
         Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => keys(data),

@@ -165,15 +165,15 @@ impl RequestLimiter {
         }))
     }
 
-    /// Bounds the memory of responses that clients have not read yet.
-    pub fn limit_response_memory<S>(&self, routes: Router<S>) -> Router<S>
+    /// Bounds the requests that wait for changes, and the memory of the responses that their clients have not read yet.
+    pub fn limit_watchers<S>(&self, routes: Router<S>) -> Router<S>
     where
         S: Clone + Send + Sync + 'static,
     {
         let limiter = Arc::clone(&self.0);
         routes.route_layer(from_fn(move |request: Request, next: Next| {
             let limiter = Arc::clone(&limiter);
-            async move { limiter.count_response(next.run(request).await) }
+            async move { limiter.run_watcher(request, next).await }
         }))
     }
 
@@ -208,7 +208,9 @@ impl ResponseMemory {
 impl Limiter {
     async fn run_watcher(&self, request: Request, next: Next) -> Response {
         match self.watchers.admit(request.extensions().get()) {
-            Some(_permit) => self.count_response(next.run(request).await),
+            Some(permit) => {
+                self.count_response(next.run(request).await).map(|body| PermitBody::wrap(body, permit))
+            }
             None => Rejection::TooManyStreams { streams_max: self.watchers.count }.into_response(),
         }
     }

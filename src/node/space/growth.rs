@@ -107,7 +107,7 @@ impl<S: Storage> Node<S> {
         if self.cx.replica.seen().contains(version.dot) || is_bookkeeping(key) && self.elements_of(key)? > 0 {
             return Ok(true);
         }
-        let read = if version.value.is_empty() { rows::head } else { rows::record };
+        let read = if version.value.is_empty() { rows::head } else { rows::recent };
         // The collector of a full disk drops the edits below the delete of a history at once.
         let is_delete = version.tombstone || version.deletes_history();
         let is_added = self.cx.replica.policy(key).keeps_concurrent() && !is_delete;

@@ -142,8 +142,13 @@ impl<S: Storage> Node<S> {
                 continue;
             }
             let search = before.remove(&key).unwrap_or_else(|| {
-                let poll =
-                    self.sync.reads.open(cx, key.clone(), RowPurpose::Search, cx.membership.data_peers());
+                let poll = self.sync.reads.open(
+                    cx,
+                    key.clone(),
+                    RowPurpose::Search,
+                    cx.membership.data_peers(),
+                    Vec::new(),
+                );
                 KeySearch {
                     poll,
                     witnessed: DotSet::default(),

@@ -230,7 +230,7 @@ impl<S: Storage> Node<S> {
             )
         });
         peers.truncate(ASKED_MAX);
-        Some(self.sync.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers))
+        Some(self.sync.reads.open(&mut self.cx, key.clone(), RowPurpose::Gate, peers, Vec::new()))
     }
 
     /// A peer has answered a fetch, and its versions are merged.

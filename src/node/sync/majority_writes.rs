@@ -25,10 +25,15 @@ pub(in crate::node) struct MajorityWrite {
 }
 
 impl<S: Storage> Node<S> {
-    pub(in crate::node) fn begin_majority_write(&mut self, id: RequestId, write: MajorityWrite) {
-        if self.ask_for_row(id, write.key.clone(), write.needed, write.ends_at) {
+    pub(in crate::node) fn begin_majority_write(
+        &mut self,
+        id: RequestId,
+        write: MajorityWrite,
+    ) -> Result<(), StorageError> {
+        if self.ask_for_row(id, write.key.clone(), write.needed, write.ends_at)? {
             self.sync.majority_writes.insert(id, write);
         }
+        Ok(())
     }
 
     /// Carries out the write whose read has ended, if this is the request of one.

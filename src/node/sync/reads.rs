@@ -2,7 +2,7 @@
 
 use std::time::Duration;
 
-use crate::model::{Ack, Dot, Entry, Instant, Key, NodeId, Refusal, Reply, RequestId};
+use crate::model::{Ack, Dot, Entry, Feature, Instant, Key, NodeId, Refusal, Reply, RequestId};
 use crate::node::Node;
 use crate::node::ack_wait::WriteBasis;
 use crate::node::collections::CollectionSight;
@@ -10,20 +10,35 @@ use crate::protocol::completeness::Testimony;
 use crate::protocol::membership::Copies;
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replication::push::send_ahead;
-use crate::protocol::replication::read_repair::{READS_MAX, RowAnswer};
+use crate::protocol::replication::read_repair::{READS_MAX, RowAnswer, RowPurpose};
 use crate::protocol::wire::message::{ReadReply, ReadRequest};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::rows::Record;
 use crate::storage::{Storage, StorageError};
 
+/// A question names the versions with a value of at least this size. Smaller ones are not worth their names in each question.
+const SPARED_BYTES_MIN: usize = 1024;
+
 impl<S: Storage> Node<S> {
     /// Starts a read that compares the versions of several nodes.
-    pub(in crate::node) fn begin_read(&mut self, id: RequestId, key: Key, ack: Ack, timeout: Duration) {
-        self.ask_for_row(id, key, self.copies(ack), self.cx.now.mono + timeout);
+    pub(in crate::node) fn begin_read(
+        &mut self,
+        id: RequestId,
+        key: Key,
+        ack: Ack,
+        timeout: Duration,
+    ) -> Result<(), StorageError> {
+        self.ask_for_row(id, key, self.copies(ack), self.cx.now.mono + timeout).map(drop)
     }
 
     /// Returns whether it has asked. Otherwise, it has refused the request.
-    pub(super) fn ask_for_row(&mut self, id: RequestId, key: Key, needed: Copies, ends_at: Instant) -> bool {
+    pub(super) fn ask_for_row(
+        &mut self,
+        id: RequestId,
+        key: Key,
+        needed: Copies,
+        ends_at: Instant,
+    ) -> Result<bool, StorageError> {
         let asked = needed.nodes;
         let members = u16::try_from(self.cx.membership.count()).unwrap_or(u16::MAX);
         let peers = self.open_peers();
@@ -33,10 +48,21 @@ impl<S: Storage> Node<S> {
             let limit = READS_MAX;
             self.cx.out.reply(id, Reply::Refused(Refusal::TooManyPending { limit }));
         } else {
-            self.sync.reads.begin(&mut self.cx, id, key, needed, peers, ends_at);
-            return true;
+            let spared = self.spared_versions(&self.recent_record(&key)?);
+            let purpose = RowPurpose::Read { id: Some(id), needed, ends_at, reserves: None };
+            self.sync.reads.open(&mut self.cx, key, purpose, peers, spared);
+            return Ok(true);
         }
-        false
+        Ok(false)
+    }
+
+    /// The versions of its own row that this node does not want to receive again.
+    pub(super) fn spared_versions(&self, record: &Record) -> Vec<Dot> {
+        if !self.cluster_level().has(Feature::SparingReads) || !self.cx.replica.damaged().is_empty() {
+            return Vec::new();
+        }
+        let large = record.versions().iter().filter(|version| version.value.len() >= SPARED_BYTES_MIN);
+        large.map(|version| version.dot).collect()
     }
 
     /// The peers that can answer a question now.
@@ -48,11 +74,14 @@ impl<S: Storage> Node<S> {
         &mut self,
         from: &NodeId,
         ReadRequest { poll, key }: ReadRequest,
+        spared: &[Dot],
     ) -> Result<(), StorageError> {
         let record = self.salvaged_recent(&key)?;
+        let mut lacking = entries_of(&key, &record);
+        lacking.retain(|entry| !spared.contains(&entry.version.dot));
+        let entries = send_ahead(&mut self.cx, from, lacking);
         let mut ahead: Vec<Dot> = record.versions().iter().map(|version| version.dot).collect();
-        let entries = send_ahead(&mut self.cx, from, entries_of(&key, &record));
-        ahead.truncate(ahead.len() - entries.len());
+        ahead.retain(|dot| entries.iter().all(|entry| entry.version.dot != *dot));
         let reply = ReadReply { poll, entries, ahead };
         let is_damaged = !record.is_sound() || self.cx.replica.damaged().contains_key(&key);
         // The key of a collection must not seem absent.
@@ -80,8 +109,10 @@ impl<S: Storage> Node<S> {
         let is_here = |dot| {
             self.cx.replica.seen().contains(dot) || record.versions().iter().any(|version| version.dot == dot)
         };
-        if !reply.ahead.iter().copied().all(is_here) {
-            // A part of the reply was lost, so this peer counts as silent.
+        let is_whole = record.is_sound() && !self.cx.replica.damaged().contains_key(&key);
+        let has_spared = self.sync.reads.get(reply.poll).is_some_and(|question| !question.spared.is_empty());
+        if !reply.ahead.iter().copied().all(is_here) || has_spared && !is_whole {
+            // A part of the reply was lost, or a version that it only names. So this peer counts as silent.
             self.cx.out.count("read_replies_incomplete", 1);
             return Ok(());
         }
@@ -89,8 +120,7 @@ impl<S: Storage> Node<S> {
         self.search_lost()?;
         // A damaged row is no copy.
         if is_copy
-            && record.is_sound()
-            && !self.cx.replica.damaged().contains_key(&key)
+            && is_whole
             && let Some(id) =
                 self.sync.reads.on_read_reply(&mut self.cx, from, quorum, reply, &entries_of(&key, &record))
             && !self.end_majority_read(id, WriteBasis::Majority)?

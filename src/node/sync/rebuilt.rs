@@ -4,6 +4,7 @@ use std::ops::Bound;
 
 use crate::model::Key;
 use crate::node::Node;
+use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 use crate::storage::rows::{self, Record, rebuilt};
 use crate::storage::{Batch, Storage, StorageError};
 
@@ -20,12 +21,24 @@ impl<S: Storage> Node<S> {
         let mut after: Option<Key> = None;
         for step in 1.. {
             let from = after.as_ref().map_or(Bound::Unbounded, |key| Bound::Excluded(key.as_bytes()));
-            let page = rows::records(&self.cx.store, (from, Bound::Unbounded), STEP_RECORDS, false)?;
+            let walk = RecordWalk::new(
+                &self.cx.store,
+                (from, Bound::Unbounded),
+                false,
+                RecordNeed::ALL,
+                STEP_RECORDS,
+            );
+            let page: Vec<_> = walk.take(STEP_RECORDS).collect::<Result<_, _>>()?;
             let Some((last, _)) = page.last() else { break };
             after = Some(last.clone());
             for (key, record) in page {
                 match record {
                     Record::Corrupt => self.quarantine(&key)?,
+                    Record::Row(row)
+                        if row.versions.len() > 1 && !rows::is_shelf_sound(&self.cx.store, &key)? =>
+                    {
+                        self.quarantine(&key)?;
+                    }
                     Record::Row(row) if key.row_part().is_some() => {
                         self.cx.replica.news.unindexed.push((key, Some(row.versions)));
                     }

@@ -142,10 +142,12 @@ impl<S: Storage> Node<S> {
                 break;
             }
             let peers = self.open_peers();
+            let spared = self.spared_versions(&record);
             let cx = &mut self.cx;
             let stamp = cx.replica.issue_stamp(cx.now, floor);
             let purpose = RowPurpose::Read { id: Some(id), needed, ends_at, reserves: Some(stamp) };
-            let attempt = Reservation { stamp, poll: self.sync.reads.open(cx, key.clone(), purpose, peers) };
+            let poll = self.sync.reads.open(cx, key.clone(), purpose, peers, spared);
+            let attempt = Reservation { stamp, poll };
             // The next step asks again whether this replica has the reservation.
             cx.replica.reservations.reserve(&mut cx.store, key, attempt)?;
             self.sync.reserved_writes.by_poll.insert(attempt.poll, key.clone());

@@ -1,6 +1,6 @@
 //! The side of a replica in a [reserved write](super::reserved_writes) of another node.
 
-use crate::model::{Entry, Key, NodeId, QuorumState, Stamp};
+use crate::model::{Dot, Entry, Key, NodeId, QuorumState, Stamp};
 use crate::node::Node;
 use crate::protocol::Message;
 use crate::protocol::peer_rows::{self, RowRoute};
@@ -14,9 +14,10 @@ impl<S: Storage> Node<S> {
         from: &NodeId,
         request: ReadRequest,
         stamp: Stamp,
+        spared: &[Dot],
     ) -> Result<(), StorageError> {
         if self.reserve_for(from, &request.key, Reservation { stamp, poll: request.poll })? {
-            self.on_read_request(from, request)?;
+            self.on_read_request(from, request, spared)?;
         }
         Ok(())
     }

@@ -19,8 +19,8 @@ use crate::model::{Key, RangeDigest, Version};
 use crate::protocol::anti_entropy::chunk_table::ChunkTable;
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::anti_entropy::key_range::KeyRange;
-use crate::storage::rows::StoredChunk;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
+use crate::storage::rows::{Record, StoredChunk};
 use crate::storage::{Batch, Read, StorageError, rows};
 use large_hashes::LargeHashes;
 
@@ -294,10 +294,10 @@ impl Chunks {
     ) -> Result<RangeDigest, StorageError> {
         const FEW: usize = 8;
         let head = KeyRange { from: chunk.from.clone(), to: Some(piece.from.clone()) };
-        let mut left_out = rows::records(store, head.bounds(), FEW, false)?;
+        let mut left_out = first_records(store, &head, FEW)?;
         if let (Some(to), true) = (&piece.to, left_out.len() < FEW) {
             let tail = KeyRange { from: to.clone(), to: chunk.to.clone() };
-            left_out.extend(rows::records(store, tail.bounds(), FEW, false)?);
+            left_out.extend(first_records(store, &tail, FEW)?);
         }
         *read += left_out.len();
         if left_out.len() < FEW {
@@ -323,6 +323,9 @@ impl Chunks {
                 && self.lives(store, start)?.is_some_and(|lives| !outlook.fits(&lives))
             {
                 return Ok(Some(format!("the rows of chunk {start:?} do not fit its {outlook:?}")));
+            }
+            if let Some(fault) = first_wrong_shelf(store, &self.key, &self.range_of(start))? {
+                return Ok(Some(fault));
             }
             let found = count(store, &self.key, &self.range_of(start))?;
             if found.corrupt.is_empty() && !found.digest.agrees(digest) {
@@ -387,6 +390,15 @@ pub fn count(
     Ok(count)
 }
 
+/// The first records of a range, without the old edits of histories. No digest includes these.
+pub(super) fn first_records(
+    store: &(impl Read + ?Sized),
+    range: &KeyRange,
+    limit: usize,
+) -> Result<Vec<(Key, Record)>, StorageError> {
+    RecordWalk::new(store, range.bounds(), false, RecordNeed::ALL, limit).take(limit).collect()
+}
+
 /// Calls `look` for each row of a range in key order, with `None` for a corrupt record.
 fn for_each_row(
     store: &(impl Read + ?Sized),
@@ -405,6 +417,9 @@ fn for_each_row(
 /// # Errors
 /// The storage failed.
 pub fn judge(store: &(impl Read + ?Sized), key: &FingerprintKey) -> Result<Option<String>, StorageError> {
+    if let Some(fault) = first_wrong_shelf(store, key, &KeyRange::all())? {
+        return Ok(Some(fault));
+    }
     let counted = Chunks::count_all(store, key.clone())?;
     let stored: BTreeMap<Vec<u8>, Option<RangeDigest>> = rows::chunks(store)?.into_iter().collect();
     for (start, digest) in counted.by_start.range((Bound::Unbounded, Bound::Unbounded)) {
@@ -429,6 +444,25 @@ pub fn judge(store: &(impl Read + ?Sized), key: &FingerprintKey) -> Result<Optio
             Ok(Some(format!("the digest of the store is {root:?}, but its rows give {:?}", counted.total)))
         }
     }
+}
+
+/// Describes the first history whose recent versions have another digest than its whole row.
+fn first_wrong_shelf(
+    store: &(impl Read + ?Sized),
+    key: &FingerprintKey,
+    range: &KeyRange,
+) -> Result<Option<String>, StorageError> {
+    for row in RecordWalk::new(store, range.bounds(), false, RecordNeed::HEADS, PAGE) {
+        let (at, recent) = row?;
+        if recent.versions().len() > 1
+            && rows::has_shelf(store, &at)?
+            && let Record::Row(whole) = rows::record(store, &at)?
+            && !key.digest(&at, &whole.versions).agrees(&key.digest(&at, recent.versions()))
+        {
+            return Ok(Some(format!("the digest of {at} depends on the edits on its shelf")));
+        }
+    }
+    Ok(None)
 }
 
 /// Like [`count`], but reads no value whose hash is known. It therefore does not notice if such a value is corrupt.

@@ -17,7 +17,7 @@
 use std::collections::{BTreeSet, VecDeque};
 
 use crate::model::{DotSet, Entry, Key, RangeDigest, Version};
-use crate::protocol::anti_entropy::chunks::Chunks;
+use crate::protocol::anti_entropy::chunks::{Chunks, first_records};
 use crate::protocol::anti_entropy::key_range::KeyRange;
 use crate::protocol::anti_entropy::sync_message::{Piece, SYNC_MESSAGE_BYTES_MAX, Statement, Writer};
 use crate::protocol::conflict::{cell, history};
@@ -391,7 +391,8 @@ impl Reconciler {
         draft: &mut SyncDraft,
     ) -> Result<Option<Task>, StorageError> {
         loop {
-            let page = self.rows(store, chunks, &rows.rest, PAGE, draft)?;
+            let mut page = self.rows(store, chunks, &rows.rest, PAGE, draft)?;
+            self.add_old_edits(store, &mut page, |fingerprint| !rows.theirs.contains(&fingerprint))?;
             let is_last = page.len() < PAGE;
             for row in page {
                 let is_held = rows.theirs.contains(&row.fingerprint);
@@ -429,7 +430,11 @@ impl Reconciler {
         draft: &mut SyncDraft,
     ) -> Result<Option<Task>, StorageError> {
         while wanted.as_ref().is_none_or(|wanted| !wanted.is_empty()) {
-            let page = self.rows(store, chunks, &range, PAGE, draft)?;
+            let mut page = self.rows(store, chunks, &range, PAGE, draft)?;
+            self.add_old_edits(store, &mut page, |fingerprint| match &wanted {
+                Some(wanted) => wanted.contains(&fingerprint),
+                None => !self.received.contains(&fingerprint),
+            })?;
             let is_last = page.len() < PAGE;
             for row in page {
                 if draft.is_full() || !draft.has_room_for(&row) {
@@ -501,7 +506,7 @@ impl Reconciler {
         let mut found = Vec::new();
         let mut rest = range.clone();
         while found.len() < limit {
-            let page = rows::records(store, rest.bounds(), PAGE, false)?;
+            let page = first_records(store, &rest, PAGE)?;
             draft.read += page.len();
             let is_last = page.len() < PAGE;
             let Some((last, _)) = page.last() else { break };
@@ -525,6 +530,21 @@ impl Reconciler {
         }
         found.truncate(limit);
         Ok(found)
+    }
+
+    /// Completes the histories that will be sent. The other end may need their old edits as the ancestors of a branch.
+    fn add_old_edits(
+        &self,
+        store: &(impl Read + ?Sized),
+        page: &mut [ComparedRow],
+        is_sent: impl Fn(u64) -> bool,
+    ) -> Result<(), StorageError> {
+        for row in page.iter_mut().filter(|row| row.versions.len() > 1 && is_sent(row.fingerprint)) {
+            if !self.is_dry && rows::has_shelf(store, &row.key)? {
+                row.versions = rows::record(store, &row.key)?.row().unwrap_or_default().versions;
+            }
+        }
+        Ok(())
     }
 
     /// The upper six bytes of the row's fingerprint.

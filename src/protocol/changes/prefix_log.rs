@@ -2,8 +2,9 @@
 
 use std::ops::Bound;
 
+use crate::model::Key;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
-use crate::storage::rows::{self, LogEntry};
+use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, StorageError};
 
 /// Finding the entry of a version takes about as long as passing this many entries.
@@ -15,10 +16,18 @@ pub(crate) struct FollowedKeys<'a> {
     pub prefix: &'a [u8],
     /// A step ends after this many entries of other keys.
     pub passed_max: usize,
+    /// If not, the client needs only the keys, and their records may be absent.
+    pub has_records: bool,
 }
 
 impl FollowedKeys<'_> {
-    pub const ALL: FollowedKeys<'static> = FollowedKeys { prefix: &[], passed_max: usize::MAX };
+    pub const ALL: FollowedKeys<'static> =
+        FollowedKeys { prefix: &[], passed_max: usize::MAX, has_records: true };
+
+    /// The record that the client gets for a key.
+    pub(super) fn record(&self, store: &dyn Read, key: &Key) -> Result<Record, StorageError> {
+        if self.has_records { rows::recent(store, key) } else { Ok(Record::Absent) }
+    }
 
     /// All entries of these keys after the place `at`, found from their rows. `None` if reading the log up to `end` is
     /// cheaper, or if one of the rows is corrupt.
@@ -39,7 +48,8 @@ impl FollowedKeys<'_> {
                 break;
             }
             versions.extend(record.versions().iter().map(|version| (version.dot, key.clone())));
-            if !record.is_sound() || versions.len() > versions_max {
+            let lacks_old_edits = record.versions().len() > 1 && rows::has_shelf(store, &key)?;
+            if !record.is_sound() || lacks_old_edits || versions.len() > versions_max {
                 return Ok(None);
             }
         }

@@ -9,7 +9,7 @@ use super::evidence;
 use crate::model::{Dot, DotSet, Key, Row, Strategy, Version};
 use crate::protocol::conflict::history;
 use crate::protocol::context::Context;
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::{self, Record, RowOutline};
 use crate::storage::{Batch, Read, Storage, StorageError, Table};
 
 /// Maximum number of rows that one turn reads after a sync session. The next session names further ones.
@@ -24,8 +24,8 @@ pub(super) fn truncate(
     dots: &[Dot],
     twice: &DotSet,
 ) -> Result<u64, StorageError> {
-    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
-    let dag = history::dag(&row.versions, cx.replica.seen());
+    let Some(RowOutline { row, shelved }) = rows::outline(&cx.store, key)? else { return Ok(0) };
+    let dag = history::dag_of_outline(&row.versions, &shelved, cx.replica.seen());
     let gone = history::truncatable(&dag, twice);
     let is_bare = |dot: &&Dot| match dag.place(**dot) {
         Some(at) => twice.contains(**dot) && dag.is_bottom_without(at, &gone),
@@ -39,7 +39,7 @@ pub(super) fn truncate(
         }
         cx.store.apply(batch)?;
     }
-    remove(cx, key, &row, &gone)
+    remove(cx, key, RowOutline { row, shelved }, &gone)
 }
 
 /// Removes the row of a deleted history if `may_go` holds for all its versions. Returns their number. A version with a timestamp far
@@ -50,7 +50,7 @@ pub(super) fn drop_deleted(
     elsewhere: &DotSet,
     may_go: impl Fn(Dot) -> bool,
 ) -> Result<u64, StorageError> {
-    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(0) };
+    let Some(RowOutline { row, shelved }) = rows::outline(&cx.store, key)? else { return Ok(0) };
     let is_far = |version: &Version| {
         cx.replica.clock().is_far(version.stamp, cx.now) && !elsewhere.contains(version.dot)
     };
@@ -58,11 +58,12 @@ pub(super) fn drop_deleted(
     if !row.versions.iter().all(may_go) {
         return Ok(0);
     }
-    let dag = history::dag(&row.versions, cx.replica.seen());
+    let dag = history::dag_of_outline(&row.versions, &shelved, cx.replica.seen());
     if !dag.is_deleted() {
         return Ok(0);
     }
-    remove(cx, key, &row, &row.versions.iter().map(|version| version.dot).collect())
+    let gone = row.dots().collect();
+    remove(cx, key, RowOutline { row, shelved }, &gone)
 }
 
 /// Records the delete of a history that is in the GC cut, and far ahead of the clock. A new member adopts the cut, and may never
@@ -88,32 +89,59 @@ pub(super) fn record_far_delete(
 ///
 /// No view and no fingerprint depends on them. A member that forks below the delete has the ancestors of its branch, and a repair fetches these.
 pub(crate) fn free_deleted(cx: &mut Context<impl Storage>, key: &Key) -> Result<(), StorageError> {
-    if !history::is_deleted(rows::recent(&cx.store, key)?.versions()) {
+    let recent = rows::recent(&cx.store, key)?;
+    if !history::is_deleted(recent.versions()) {
         return Ok(());
     }
-    let Record::Row(row) = rows::record(&cx.store, key)? else { return Ok(()) };
-    let freed = remove(cx, key, &row, &history::past(&row.versions))?;
+    let Some(outline) = rows::outline(&cx.store, key)? else { return Ok(()) };
+    let mut gone = history::past(recent.versions());
+    gone.extend(outline.row.dots().filter(|dot| recent.versions().iter().all(|version| version.dot != *dot)));
+    let freed = remove(cx, key, outline, &gone)?;
     cx.out.count("transactions_truncated", freed);
     Ok(())
 }
 
+/// Removes versions of a history, and returns their number. Those on the shelf go first, so that their values stay unread.
 fn remove(
     cx: &mut Context<impl Storage>,
     key: &Key,
-    row: &Row,
+    outline: RowOutline,
     gone: &BTreeSet<Dot>,
 ) -> Result<u64, StorageError> {
     if gone.is_empty() {
         return Ok(0);
     }
-    let (removed, versions): (Vec<Version>, _) =
-        row.versions.iter().cloned().partition(|it| gone.contains(&it.dot));
-    let last_delete = removed.iter().filter(|it| it.deletes_history()).map(|it| it.stamp).max();
+    let removed = outline.row.versions.iter().filter(|it| gone.contains(&it.dot));
+    let last_delete = removed.filter(|it| it.deletes_history()).map(|it| it.stamp).max();
     if let Some(stamp) = last_delete.filter(|stamp| !cx.replica.clock().is_far(*stamp, cx.now)) {
         evidence::record_in(cx, key, stamp)?;
     }
-    cx.replica.set_row(&mut cx.store, key, &Row { versions }, &row.versions)?;
-    Ok(removed.len() as u64)
+    let mut from_shelf =
+        BTreeSet::from_iter(gone.iter().copied().filter(|dot| outline.shelved.contains(*dot)));
+    if strands_note(&outline, gone) {
+        from_shelf.clear();
+    }
+    if !from_shelf.is_empty() {
+        cx.replica.remove_shelved(&mut cx.store, key, &from_shelf)?;
+    }
+    if from_shelf.len() < gone.len() {
+        let record =
+            if outline.shelved.is_empty() { Record::Row(outline.row) } else { rows::record(&cx.store, key)? };
+        let Record::Row(row) = record else { return Ok(from_shelf.len() as u64) };
+        let versions = row.versions.iter().filter(|it| !gone.contains(&it.dot)).cloned().collect();
+        cx.replica.set_row(&mut cx.store, key, &Row { versions }, &row.versions)?;
+    }
+    Ok(gone.len() as u64)
+}
+
+/// Whether a side note would stay on the shelf without its subject. Only the whole row tells whether it then counts for the digest.
+fn strands_note(RowOutline { row, shelved }: &RowOutline, gone: &BTreeSet<Dot>) -> bool {
+    let stays = |dot: Dot| shelved.contains(dot) && !gone.contains(&dot);
+    row.versions
+        .iter()
+        .filter(|it| stays(it.dot))
+        .filter_map(Version::side_note)
+        .any(|note| !stays(note.subject()))
 }
 
 /// The deletes of a deleted history, and none of any other row.
@@ -146,7 +174,7 @@ pub(crate) fn index_removed(store: &mut impl Storage, removed: &DotSet) -> Resul
     let (mut batch, mut left) = (Batch::default(), INDEXED_MAX);
     for (origin, first, last) in removed.iter() {
         for (_, key) in rows::dots(store, Dot { origin, seq: first }, Dot { origin, seq: last }, left)? {
-            for dot in final_deletes(rows::record(store, &key)?.versions()) {
+            for dot in final_deletes(rows::recent(store, &key)?.versions()) {
                 index_again(store, &mut batch, &key, dot)?;
             }
             left -= 1;

@@ -34,6 +34,8 @@ pub(crate) struct RowQuestion {
     pub key: Key,
     pub purpose: RowPurpose,
     pub peers: OpenQuestion<RowAnswer>,
+    /// Versions that this node had when it asked, and that the peers need not send.
+    pub spared: Vec<Dot>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -121,9 +123,10 @@ impl RowQuestion {
             let request = ReadRequest { poll, key: self.key.clone() };
             match self.purpose {
                 RowPurpose::Read { reserves: Some(stamp), .. } => {
-                    out.send(to, Message::Reserve(request, stamp))
+                    out.send(to, Message::Reserve(request, stamp, self.spared.clone()))
                 }
-                _ => out.send(to, Message::ReadRequest(request)),
+                _ if self.spared.is_empty() => out.send(to, Message::ReadRequest(request)),
+                _ => out.send(to, Message::SparingReadRequest(request, self.spared.clone())),
             }
         }
     }
@@ -140,29 +143,17 @@ impl Reads {
         self.by_poll.len() < READS_MAX
     }
 
-    /// Asks `peers` for their versions of `key`.
-    pub fn begin(
-        &mut self,
-        cx: &mut Context<impl Storage>,
-        id: RequestId,
-        key: Key,
-        needed: Copies,
-        peers: Vec<NodeId>,
-        ends_at: Instant,
-    ) {
-        self.open(cx, key, RowPurpose::Read { id: Some(id), needed, ends_at, reserves: None }, peers);
-    }
-
-    /// Returns the number of the new question. Only a quorum read closes by itself.
+    /// Asks `peers` for their versions of `key`. Returns the number of the new question. Only a quorum read closes by itself.
     pub(crate) fn open<S>(
         &mut self,
         cx: &mut Context<S>,
         key: Key,
         purpose: RowPurpose,
         peers: Vec<NodeId>,
+        spared: Vec<Dot>,
     ) -> u64 {
         let poll = cx.rng.next_u64();
-        let mut question = RowQuestion { key, purpose, peers: OpenQuestion::new(cx.now.mono) };
+        let mut question = RowQuestion { key, purpose, peers: OpenQuestion::new(cx.now.mono), spared };
         question.ask(cx, poll, peers);
         self.by_poll.insert(poll, question);
         poll
@@ -222,8 +213,10 @@ impl Reads {
         let here: BTreeSet<Dot> = row.iter().map(|entry| entry.version.dot).collect();
         for (peer, RowAnswer { held, .. }) in &mut read.peers.answers {
             if !here.is_subset(held) {
+                let is_needed = |dot| !read.spared.contains(dot) || !held.contains(dot);
+                let needed = row.iter().filter(|entry| is_needed(&entry.version.dot)).cloned().collect();
+                let entries = send_ahead(cx, peer, needed);
                 held.clone_from(&here);
-                let entries = send_ahead(cx, peer, row.to_vec());
                 cx.out.send(peer, Message::Repair(Repair { entries }));
                 cx.out.count("read_repairs", 1);
             }

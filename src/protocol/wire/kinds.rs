@@ -92,7 +92,7 @@ kinds! {
     15 "sync-open"              SyncOpen             => Sync        Control    Handshake true;
     16 "sync-equal"             SyncEqual            => Sync        Control    Handshake true;
     17 "sync-message"           Sync                 => Sync        Data       Handshake true;
-    18 "read-request"           ReadRequest          => Sync        Control    Handshake false;
+    18 "read-request"           ReadRequest | SparingReadRequest => Sync        Control    Handshake false;
     19 "read-reply"             ReadReply | NoCopyReply => Sync     AfterData  Handshake true;
     20 "repair"                 Repair               => Sync        Data       Handshake true;
     21 "gossip"                 Gossip               => Gossip      Membership Anybody   false;

@@ -125,8 +125,8 @@ pub enum Message {
     TestifiedData(Data, Testimony),
     /// The reply to a read request if the sender's row is damaged, or hidden by a collection. It counts as no copy.
     NoCopyReply(ReadReply),
-    /// A read request that also reserves a timestamp for the next write of its key.
-    Reserve(ReadRequest, Stamp),
+    /// A [`Message::SparingReadRequest`] that also reserves a timestamp for the next write of its key.
+    Reserve(ReadRequest, Stamp, Vec<Dot>),
     /// That write, and the number of that request.
     ReservedWrite(Repair, u64),
     /// Confirms that write, or refuses either message. The number is that of the request.
@@ -139,6 +139,8 @@ pub enum Message {
     RoomRequest,
     /// The bytes that the sender can take before its disk is nearly full; `None` if it knows no limit.
     RoomReply(Option<u64>),
+    /// A read request whose sender has these large versions of the key. The reply only names them.
+    SparingReadRequest(ReadRequest, Vec<Dot>),
 }
 
 /// The facts of a checkup that the last release does not know, apart from those about time.
@@ -554,7 +556,7 @@ pub struct ReadReply {
     pub poll: u64,
     /// The versions of the key; empty if there are none.
     pub entries: Vec<Entry>,
-    /// Further versions of the key. They did not fit, and were sent ahead as repairs.
+    /// Further versions of the key. The request has named them, or they did not fit and were sent ahead as repairs.
     pub ahead: Vec<Dot>,
 }
 

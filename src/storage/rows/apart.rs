@@ -69,11 +69,11 @@ pub(super) fn decode(
     Ok(Record::Row(Row::one(version)))
 }
 
-/// Like [`record`], but a value that lies apart stays empty.
+/// Like [`recent`], but a value that lies apart stays empty.
 pub(crate) fn head(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
     match store.get(Table::Records, key.as_bytes())? {
         Some(bytes) if is_apart(&bytes) => decode(store, key, &bytes.into(), |_| false),
-        Some(bytes) => decode_stored(store, key, bytes.into()),
+        Some(bytes) => shelf::decode_recent(store, key, bytes.into()),
         None => missing_record(store, key),
     }
 }

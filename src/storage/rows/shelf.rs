@@ -9,8 +9,13 @@
 
 use std::collections::BTreeMap;
 
+use itertools::Itertools;
+
 use super::*;
-use crate::model::Origin;
+use crate::model::{DotSet, Origin};
+
+/// Number of rows of a shelf that are read at a time. The values of edits lie elsewhere, unless they are tiny.
+const PAGE_ROWS_MAX: usize = 64;
 
 /// The versions of a key that its record does not list.
 #[derive(Debug, Default)]
@@ -31,6 +36,52 @@ impl Shelf {
         *last = dot.seq.max(*last);
         self.count += 1;
     }
+
+    pub fn has_count(&self, versions: usize) -> bool {
+        self.count == versions as u64
+    }
+
+    /// The dots that may be on the shelf of a record which lists these.
+    pub fn spanned_dots(&self, listed: &[Dot]) -> DotSet {
+        let mut dots = DotSet::default();
+        for (&origin, &(first, last)) in &self.spans {
+            dots.insert_run(origin, first, last);
+        }
+        dots.minus(&listed.iter().copied().collect())
+    }
+
+    /// The rows of the shelf in [`Table::Versions`] that follow the dot `after`, in dot order.
+    pub fn rows<R: Read + ?Sized>(
+        &self,
+        store: &R,
+        key: &Key,
+        listed: &[Dot],
+        after: Option<Dot>,
+    ) -> impl Iterator<Item = Result<(Dot, Vec<u8>), StorageError>> {
+        let pages = self.spans.iter().flat_map(move |(&origin, &(first, last))| {
+            let [first, last] = [first, last].map(|seq| Dot { origin, seq });
+            let end = place_apart(key, last);
+            let mut from = match after {
+                Some(after) if after >= last => None,
+                Some(after) if after >= first => Some(Bound::Excluded(place_apart(key, after))),
+                _ => Some(Bound::Included(place_apart(key, first))),
+            };
+            std::iter::from_fn(move || {
+                let start = from.take()?;
+                let span = (start.as_ref().map(Vec::as_slice), Bound::Included(end.as_slice()));
+                let page = store.scan(Table::Versions, span, PAGE_ROWS_MAX, false);
+                let last = page.as_ref().ok().and_then(|page| page.get(PAGE_ROWS_MAX - 1));
+                from =
+                    last.filter(|(place, _)| *place < end).map(|(place, _)| Bound::Excluded(place.clone()));
+                Some(page)
+            })
+        });
+        pages.flatten_ok().filter_map_ok(move |(place, bytes)| {
+            // The rows of a longer key may lie in between.
+            let dot = place.strip_prefix(key.as_bytes()).and_then(decode_dot)?;
+            listed.binary_search(&dot).is_err().then_some((dot, bytes))
+        })
+    }
 }
 
 /// Like [`record`], but without the versions on the shelf. It equals the row of a node that has truncated these.
@@ -40,10 +91,19 @@ impl Shelf {
 #[doc(hidden)]
 pub fn recent(store: &(impl Read + ?Sized), key: &Key) -> Result<Record, StorageError> {
     let Some(bytes) = store.get(Table::Records, key.as_bytes())? else { return missing_record(store, key) };
+    decode_recent(store, key, bytes.into())
+}
+
+/// Like [`decode_stored`], but without the versions on the shelf.
+pub(super) fn decode_recent(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    bytes: Bytes,
+) -> Result<Record, StorageError> {
     if bytes.first() != Some(&FORMAT_SHELVED) {
-        return decode_stored(store, key, bytes.into());
+        return decode_stored(store, key, bytes);
     }
-    decode(key, &bytes.into()).map_or(Ok(Record::Corrupt), |(dots, _)| listed(store, key, dots))
+    decode(key, &bytes).map_or(Ok(Record::Corrupt), |(dots, _)| listed(store, key, dots))
 }
 
 /// Whether [`recent`] leaves out versions of this key.
@@ -69,12 +129,23 @@ pub(super) fn beside(
     if !lie_apart(read) {
         return Ok(Shelf::default());
     }
-    let stored = store.get(Table::Records, key.as_bytes())?.and_then(|bytes| decode(key, &bytes.into()));
     let is_recent = |(dots, _): &(Vec<Dot>, Shelf)| dots.len() == read.len();
-    Ok(stored.filter(is_recent).map(|(_, shelf)| shelf).unwrap_or_default())
+    Ok(load(store, key)?.filter(is_recent).map(|(_, shelf)| shelf).unwrap_or_default())
 }
 
+/// The listed dots and the shelf of a key; `None` unless it has a sound record with a shelf.
+pub(super) fn load(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+) -> Result<Option<(Vec<Dot>, Shelf)>, StorageError> {
+    Ok(store.get(Table::Records, key.as_bytes())?.and_then(|bytes| decode(key, &bytes.into())))
+}
+
+/// The record of a key with several versions. The shelf may be empty.
 pub(super) fn encode(key: &Key, listed: &[Dot], shelf: &Shelf) -> Vec<u8> {
+    if shelf.is_empty() {
+        return encode_index(key, listed);
+    }
     assert!(listed.len() > 1, "the versions of {key} must lie apart, also for a reader of the recent ones");
     let mut out = vec![0; HEAD_BYTES];
     out.extend_from_slice(&count(listed.len()));
@@ -108,20 +179,17 @@ pub(super) fn decode_whole(
 ) -> Result<Record, StorageError> {
     let Some((dots, shelf)) = decode(key, record) else { return Ok(Record::Corrupt) };
     let Record::Row(mut row) = listed(store, key, dots.clone())? else { return Ok(Record::Corrupt) };
-    for (&origin, &(first, last)) in &shelf.spans {
-        let [first, last] = [first, last].map(|seq| place_apart(key, Dot { origin, seq }));
-        let span = (Bound::Included(first.as_slice()), Bound::Included(last.as_slice()));
-        for (place, bytes) in store.scan(Table::Versions, span, usize::MAX, false)? {
-            // The rows of a longer key may lie in between.
-            let Some(dot) = place.strip_prefix(key.as_bytes()).and_then(decode_dot) else { continue };
-            if dots.binary_search(&dot).is_err() {
-                row.versions.extend(decode_apart(store, key, dot, bytes)?);
-            }
-        }
+    for stored in shelf.rows(store, key, &dots, None) {
+        let (dot, bytes) = stored?;
+        row.versions.extend(decode_apart(store, key, dot, bytes)?);
     }
-    if (row.versions.len() - dots.len()) as u64 != shelf.count {
+    if !shelf.has_count(row.versions.len() - dots.len()) {
         return Ok(Record::Corrupt);
     }
     row.versions.sort_by_key(|version| version.dot);
     Ok(Record::Row(row))
 }
+
+#[cfg(test)]
+#[path = "shelf_tests.rs"]
+mod tests;

@@ -1,22 +1,26 @@
 //! Reads many records in key order, with little memory. It can pass over dead rows and leave large values unread.
+//!
+//! Of a history, it yields the [recent](super::recent) versions. Readers of the old edits take these in [pieces](super::RowPieces).
 
 use std::ops::{Bound, RangeBounds};
 
 use bytes::Bytes;
 
 use super::outlook::RowLife;
-use super::{Record, apart, chunks_in, damaged, decode_stored, quarantine};
+use super::{Record, apart, chunks_in, damaged, quarantine, shelf};
 use crate::model::{Key, Version};
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
 /// Pages grow up to this many rows while they stay below this size.
 const PAGE_ROWS_MAX: usize = 128;
 const PAGE_BYTES_MAX: usize = 256 << 10;
+/// The same size for the pages of all walks of one reader.
+const ALL_PAGES_BYTES_MAX: usize = 4 << 20;
 /// Number of chunks that are passed at a time.
 const CHUNKS_MAX: usize = 32;
 
 /// The part of the records that a reader needs.
-#[derive(Clone, Copy, Debug)]
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) struct RecordNeed {
     /// Keys without a value at this hybrid time may be left out.
     pub live_at: Option<u64>,
@@ -39,6 +43,9 @@ pub(crate) struct RecordWalk<'a, R: ?Sized> {
     need: RecordNeed,
     page: std::vec::IntoIter<RawRow>,
     page_rows: usize,
+    page_bytes_max: usize,
+    /// The factor from the rows of one page to those of the next.
+    growth: usize,
     /// The dead rows of the last page, less the others.
     dead: isize,
     /// Whether the value of the last record lies apart.
@@ -56,9 +63,17 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             need,
             page: Vec::new().into_iter(),
             page_rows,
+            page_bytes_max: PAGE_BYTES_MAX,
+            growth: 4,
             dead: 0,
             is_apart: false,
         }
+    }
+
+    /// Lets the pages grow less if the reader has several `walks`, because it leaves a part of the last page of each unused.
+    pub(super) fn among(self, walks: usize) -> Self {
+        let page_bytes_max = PAGE_BYTES_MAX.min(ALL_PAGES_BYTES_MAX / walks);
+        RecordWalk { page_bytes_max, growth: if walks > 1 { 2 } else { self.growth }, ..self }
     }
 
     /// Adds the keys in quarantine as corrupt records. A listing without them would call them absent.
@@ -101,7 +116,8 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
         Ok(Some(lives))
     }
 
-    pub fn next_record(&mut self) -> Result<Option<(Key, Record)>, StorageError> {
+    /// The key of the next row, which stays undecoded.
+    pub(super) fn next_key(&mut self) -> Result<Option<&[u8]>, StorageError> {
         while let Some(mut rest) = self.rest.take_if(|_| self.page.len() == 0) {
             let passed = match self.need.live_at.filter(|_| self.dead > 0) {
                 Some(now) => self.pass_chunks(borrowed(&rest), now)?,
@@ -113,6 +129,11 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
                 self.rest = Some(rest);
             }
         }
+        Ok(self.page.as_slice().first().map(|(key, _)| key.as_slice()))
+    }
+
+    pub fn next_record(&mut self) -> Result<Option<(Key, Record)>, StorageError> {
+        self.next_key()?;
         let Some((key, bytes)) = self.page.next() else { return Ok(None) };
         let key = Key::try_from(Bytes::from(key)).map_err(|error| damaged("record key", error))?;
         if let Some(owner) = self.need.folds_at.and_then(|_| key.owner()) {
@@ -124,7 +145,7 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             true => {
                 apart::decode(self.store, &key, &bytes.into(), |head| self.need.has_values && is_live(head))?
             }
-            false => decode_stored(self.store, &key, bytes.into())?,
+            false => shelf::decode_recent(self.store, &key, bytes.into())?,
         };
         self.dead += if record.versions().iter().any(is_live) { -1 } else { 1 };
         Ok(Some((key, record)))
@@ -152,8 +173,8 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
         let next =
             page.get(self.page_rows - 1).map_or(Bound::Unbounded, |(key, _)| Bound::Excluded(key.clone()));
         let bytes: usize = page.iter().map(|(_, record)| record.len()).sum();
-        self.page_rows =
-            (PAGE_BYTES_MAX * page.len() / bytes.max(1)).clamp(1, PAGE_ROWS_MAX.min(self.page_rows * 4));
+        self.page_rows = (self.page_bytes_max * page.len() / bytes.max(1))
+            .clamp(1, PAGE_ROWS_MAX.min(self.page_rows * self.growth));
         (self.page, self.dead) = (page.into_iter(), 0);
         Ok(next)
     }
@@ -162,8 +183,11 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
     fn pass_chunks(&mut self, range: Range<'_>, now: u64) -> Result<Option<Bound<Vec<u8>>>, StorageError> {
         let (mut page, mut next, mut bytes) = (Vec::new(), None, 0);
         for ChunkSpan { chunk, end } in chunk_spans(self.store, range, CHUNKS_MAX, self.reverse)? {
-            let Some(keys) =
-                chunk.outlook.as_ref().and_then(|it| it.survivors_at(now)).filter(|_| bytes < PAGE_BYTES_MAX)
+            let Some(keys) = chunk
+                .outlook
+                .as_ref()
+                .and_then(|it| it.survivors_at(now))
+                .filter(|_| bytes < self.page_bytes_max)
             else {
                 break;
             };

@@ -35,6 +35,12 @@ pub const BYTES_MAX: usize = 8 << 20;
 
 /// The graph of a key's versions at a node that has seen `seen`.
 pub fn dag(versions: &[Version], seen: &DotSet) -> Dag {
+    dag_of_outline(versions, &DotSet::default(), seen)
+}
+
+/// Like [`dag()`], for a row whose `shelved` edits may lack their values. It has the right links, but not their ids and bytes. An edit
+/// goes to the shelf only while no patch is hidden, so the hashes of its parents have been compared.
+pub(crate) fn dag_of_outline(versions: &[Version], shelved: &DotSet, seen: &DotSet) -> Dag {
     let (mut notes, mut joins) = (Vec::new(), Vec::new());
     for version in versions {
         match &version.causality {
@@ -43,7 +49,12 @@ pub fn dag(versions: &[Version], seen: &DotSet) -> Dag {
             _ => {}
         }
     }
-    Dag::with_notes(transactions(versions).map(Transaction::read).collect(), notes, joins, seen)
+    let read = |version: &Version| {
+        let mut transaction = Transaction::read(version);
+        transaction.is_outline = shelved.contains(version.dot);
+        transaction
+    };
+    Dag::with_notes(transactions(versions).map(read).collect(), notes, joins, seen)
 }
 
 /// The versions that are no side notes.

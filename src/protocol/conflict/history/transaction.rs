@@ -38,6 +38,8 @@ pub struct Transaction {
     pub(super) majority: Option<Stamp>,
     /// The causal metadata of a version that was written before the key had this policy.
     of_other_policy: Option<Causality>,
+    /// Whether `bytes` may lack the value. Children then name the transaction by its dot alone.
+    pub(super) is_outline: bool,
 }
 
 impl Transaction {
@@ -62,12 +64,13 @@ impl Transaction {
             bytes: version.value.clone(),
             majority: version.causality.majority(),
             of_other_policy: version.causality.edit().is_none().then(|| version.causality.clone()),
+            is_outline: false,
         }
     }
 
     /// Whether this is the transaction with this id. One that was converted from format 1 also has its id of then.
     pub(crate) fn has_id(&self, id: TransactionId) -> bool {
-        self.id == id || self.id_in_format_1() == id
+        self.is_outline || self.id == id || self.id_in_format_1() == id
     }
 
     fn id_in_format_1(&self) -> TransactionId {
