@@ -82,6 +82,7 @@ bench *args:
         cargo build --quiet --release -p reknit --bin reknit
         PATH=$PATH:$PWD/target/tools/bin exec "bench/$1.py" target/release/reknit "${@:2}"
     fi
+    if [[ "${1-}" == counts ]]; then exec .ci/counts "${@:2}"; fi
     if [[ "${1-}" == collections ]]; then
         cargo build --quiet --release -p reknit --bin reknit
         PATH=$PATH:$PWD/target/tools/bin exec bench/collection_costs.py target/release/reknit "${@:2}"
@@ -93,7 +94,7 @@ bench *args:
         exec target/release/bench "${@:2}"
     fi
     # These need no profile-guided build.
-    if [[ "${1-}" == quick || "${1-}" == counts || "${1-}" == against ]]; then
+    if [[ "${1-}" == quick || "${1-}" == against ]]; then
         cargo build --quiet --profile production -p reknit-bench -p reknit -p reknit-sim --bins
         exec target/production/bench "$@"
     fi

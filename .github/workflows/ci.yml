@@ -20,7 +20,7 @@ jobs:
       matrix:
         include:
           - { name: tests, parts: lint tests programs clients operations }
-          - { name: simulator, parts: simulator determinism random stories regressions scenarios processes searches fuzz pages }
+          - { name: simulator, parts: simulator determinism random stories regressions scenarios processes searches counts fuzz pages }
     steps:
       - uses: actions/checkout@v4
       - name: Install micromamba, for the programs from conda-forge
@@ -47,7 +47,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        part: [interfaces, random, placement, dense, scenarios, long, actors, processes, remedies, releases, fuzz, counts, mutants]
+        part: [interfaces, random, placement, dense, scenarios, long, actors, processes, remedies, releases, fuzz, mutants]
     steps:
       - uses: actions/checkout@v4
         with:

@@ -4,7 +4,7 @@
 //!
 //! The parts are `speed`, `bulk`, `lag`, `rejoin`, `partitions`, `sync`, `simulator`, `overload` and `scale`.
 //! The last one measures what 0 to a million keys, and 1 to 7 nodes, cost in start time, memory, disk and
-//! speed. `docs/results.md` describes the figures. `plain`, `quick` and `counts` do not use the optimized build of
+//! speed. `docs/results.md` describes the figures. `plain` and `quick` do not use the optimized build of
 //! `deploy/build`.
 //!
 //! Times depend on the machine and on its other work. Compare ratios within one run first, then processor
@@ -16,14 +16,12 @@ mod against;
 mod bare;
 mod bulk;
 mod conditions;
-mod counts;
 mod etcd;
 mod lag;
 mod load;
 mod other_schemes;
 mod overload;
 mod partitions;
-mod paths;
 mod process;
 mod redis;
 mod rejoin;
@@ -60,14 +58,11 @@ fn main() -> Result<()> {
             print_table(&BenchSize::quick(), table)
         }
         ["train"] => training::run(),
-        ["counts"] => counts::run(false),
-        ["counts", "write"] => counts::run(true),
-        ["path", name, times] => paths::run(name, times.parse()?),
         ["serve", port, "constant", _] => bare::serve_constant(port.parse()?),
         ["serve", port, "redb", folder] => bare::serve_redb(port.parse()?, Path::new(folder)),
         ref parts if are_parts(parts) => run_parts(&BenchSize::full(), parts),
         _ => bail!(
-            "bench [quick] [{}]... | bench [quick] partitions [{}] | bench against PROGRAM | bench counts [write] | bench train",
+            "bench [quick] [{}]... | bench [quick] partitions [{}] | bench against PROGRAM | bench train",
             PARTS.join(" | "),
             partitions::TABLES.join(" | ")
         ),

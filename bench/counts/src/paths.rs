@@ -12,8 +12,8 @@ use reknit::internals::model::{
 use reknit::internals::node::{Input, Node, Output, Settings};
 use reknit::internals::protocol::wire::codec::{self, Assembler};
 use reknit::internals::storage::engine::Engine;
+use reknit::internals::storage::rows;
 
-use crate::load;
 use crate::stores::{Difference, Distribution, Store, chosen, keys};
 use crate::sync_session;
 
@@ -26,13 +26,14 @@ pub struct HotPath {
 }
 
 /// All hot paths.
-pub const PATHS: [HotPath; 3] = [
+pub const PATHS: [HotPath; 4] = [
     HotPath {
         name: "put",
-        about: "one durable write in a turn of its own, through the node and redb",
+        about: "one durable write in a turn of its own, which is mostly the cost of a turn",
         iterations: 100,
         run: put,
     },
+    HotPath { name: "busy", about: "64 durable overwrites in one turn", iterations: 16, run: busy },
     HotPath {
         name: "push",
         about: "64 writes in one turn, pushed as frames, decoded, merged and made durable on a second node, confirmed",
@@ -56,8 +57,9 @@ pub fn run(name: &str, times: usize) -> Result<()> {
 
 /// Number of keys before the first iteration.
 const KEYS: u64 = 500;
-/// Number of writes per push.
+/// Number of writes in a busy turn.
 const BATCH: usize = 64;
+const VALUE_BYTES: usize = 200;
 
 fn put(times: usize) -> Result<()> {
     let folder = tempfile::tempdir_in(".")?;
@@ -68,6 +70,19 @@ fn put(times: usize) -> Result<()> {
     for _ in 0..times {
         now = later(now, Duration::from_millis(1));
         one.write(now, numbers.by_ref().take(1))?;
+    }
+    Ok(())
+}
+
+fn busy(times: usize) -> Result<()> {
+    let folder = tempfile::tempdir_in(".")?;
+    let mut one = SteppedNode::open(folder.path(), "a", &[])?;
+    let mut now = START;
+    let mut numbers = (0..KEYS).cycle();
+    one.write(now, numbers.by_ref().take(KEYS as usize))?;
+    for _ in 0..times {
+        now = later(now, Duration::from_millis(1));
+        one.write(now, numbers.by_ref().take(BATCH))?;
     }
     Ok(())
 }
@@ -91,11 +106,8 @@ fn push(times: usize) -> Result<()> {
         pair[0].write(now, numbers.by_ref().take(BATCH))?;
         deliver(&mut pair, now)?;
     }
-    let status = |counters: Vec<(&str, u64)>, name: &str| {
-        counters.iter().find(|(known, _)| *known == name).map(|(_, count)| *count)
-    };
-    let merged = status(pair[1].node.counters(), "pushed_in");
-    ensure!(merged.is_none_or(|merged| merged >= (times * BATCH) as u64), "nothing was pushed: {merged:?}");
+    let last = Key::from_path(&scattered_key(KEYS + (times * BATCH) as u64 - 1))?;
+    ensure!(rows::record(pair[1].node.store(), &last)?.row().is_some(), "the last write was not pushed");
     Ok(())
 }
 
@@ -109,6 +121,10 @@ fn compare(times: usize) -> Result<()> {
         ensure!(cost.entries == numbers.len(), "{} entries moved", cost.entries);
     }
     Ok(())
+}
+
+fn scattered_key(number: u64) -> String {
+    format!("bench/{:016x}/{number:09}", number.wrapping_mul(0x9e37_79b9_7f4a_7c15))
 }
 
 const START: Now = Now { mono: Instant(Duration::from_secs(1)), wall: WallTime(1_700_000_000_000) };
@@ -143,12 +159,12 @@ impl SteppedNode {
 
     /// One turn in which clients write these keys.
     fn write(&mut self, now: Now, numbers: impl Iterator<Item = u64>) -> Result<()> {
-        let value = Bytes::from(vec![b'7'; load::VALUE_BYTES]);
+        let value = Bytes::from(vec![b'v'; VALUE_BYTES]);
         let mut inputs = Vec::new();
         for number in numbers {
             self.requests += 1;
             let request = Request::Put {
-                key: Key::from_path(&load::key(number))?,
+                key: Key::from_path(&scattered_key(number))?,
                 value: value.clone(),
                 content_type: "text/plain".into(),
                 ttl: None,
