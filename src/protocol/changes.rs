@@ -164,7 +164,7 @@ pub(crate) fn look_at(
     bounds: StepBounds,
     keys: FollowedKeys<'_>,
 ) -> Result<Look, StorageError> {
-    match FirstPass::of(store, cursor, keys)? {
+    match FirstPass::of(store, cursor, bounds, keys)? {
         Some(pass) => pass.look(store, cursor, bounds, keys),
         None => look_in_log(store, cursor, bounds, keys),
     }

@@ -19,8 +19,9 @@ use crate::protocol::conflict::history;
 use crate::storage::rows::{self, ChangeLog, Record};
 use crate::storage::{Read, StorageError, Table};
 
-/// The blocks of a shorter log fit into the smallest cache.
+/// A log is long if it has this many places, or fills this many steps of its client. The blocks of a shorter one are cached.
 pub(super) const LOG_PLACES_MIN: u64 = 10_000;
+const STEPS_MIN: u64 = 20;
 /// Number of keys that are read at a time.
 const PAGE_KEYS: usize = 32;
 
@@ -47,17 +48,20 @@ impl FirstPass {
     pub fn of(
         store: &dyn Read,
         cursor: &ChangeCursor,
+        bounds: StepBounds,
         keys: FollowedKeys<'_>,
     ) -> Result<Option<FirstPass>, StorageError> {
         let Some(known) = cursor.known.as_ref().filter(|known| known.told.is_empty()) else {
             return Ok(None);
         };
         let log = ChangeLog::load(store)?;
-        if log.end() < LOG_PLACES_MIN || log.is_valid(cursor.position) {
+        let is_new = *cursor == ChangeCursor::default();
+        let is_long = log.end() >= LOG_PLACES_MIN.min(STEPS_MIN.saturating_mul(bounds.keys_max as u64));
+        if is_new && !is_long || bounds.keys_max == 0 || log.is_valid(cursor.position) {
             return Ok(None);
         }
         let seen = rows::dot_set(store, Table::Seen)?;
-        if *cursor == ChangeCursor::default() {
+        if is_new {
             return Ok(Some(FirstPass { covers: log.end(), last: None, log, seen }));
         }
         if !seen.includes(&known.maybe) {
