@@ -268,8 +268,8 @@ impl Read for Engine {
 impl Storage for Engine {
     fn apply(&mut self, batch: Batch) -> Result<(), StorageError> {
         self.guard(|_| Ok(()))?;
-        self.budget.spend(batch.iter().count(), batch.as_bytes().len());
-        self.turn.apply(&batch);
+        let rows = self.turn.apply(&batch);
+        self.budget.spend(rows, batch.as_bytes().len());
         let Some(write_ahead) = &mut self.write_ahead else { return Ok(()) };
         caught(|| write_ahead.reserve(&self.store, self.turn.bytes())).map_err(|error| self.fail(error))
     }

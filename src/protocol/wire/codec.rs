@@ -135,7 +135,8 @@ pub(crate) fn size(message: &Message) -> Option<usize> {
 
 fn encode_payload(message: &Message) -> Result<Vec<u8>, WireError> {
     // Most messages fit into this capacity, so the buffer rarely has to grow.
-    let mut payload = Vec::with_capacity(512);
+    let is_step = MessageKind::of_frame_for(message).is_some_and(|kind| kind.role == FrameRole::Step);
+    let mut payload = Vec::with_capacity(if is_step { FRAME_BYTES_MAX } else { 512 });
     bincode::serde::encode_into_std_write(message, &mut payload, config())
         .map_err(|error| WireError::Payload(error.to_string()))?;
     Ok(payload)
@@ -313,8 +314,8 @@ impl Assembler {
         entry.parts[part] = Some(payload.slice(PART_HEADER_BYTES..));
         if entry.parts.iter().all(Option::is_some) {
             let entry = self.unfinished.remove(&number).expect("just looked at");
-            let whole: Vec<u8> = entry.parts.iter().flatten().flatten().copied().collect();
-            return Ok(Some(whole.into()));
+            let parts: Vec<Bytes> = entry.parts.into_iter().flatten().collect();
+            return Ok(Some(parts.concat().into()));
         }
         if self.unfinished.len() > UNFINISHED_MAX {
             let oldest = self.unfinished.iter().min_by_key(|(_, unfinished)| unfinished.arrived);

@@ -66,12 +66,15 @@ impl Turn {
         self.bytes
     }
 
-    /// Adds changes. A later change of a row replaces an earlier one.
-    pub fn apply(&mut self, batch: &Batch) {
+    /// Adds changes, and returns their number. A later change of a row replaces an earlier one.
+    pub fn apply(&mut self, batch: &Batch) -> usize {
         self.bytes += batch.as_bytes().len();
+        let mut count = 0;
         for (change, bytes) in batch.encoded() {
             self.tables[lane::of_row(change.table, change.key)].changes.push_encoded(bytes);
+            count += 1;
         }
+        count
     }
 
     /// Ends the turn. Returns one batch for each changed lane. If the turn has read a lane after changing it, the

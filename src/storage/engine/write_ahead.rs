@@ -383,8 +383,7 @@ impl WriteAhead {
         let began = self.observed_time();
         self.log.append(&turn)?;
         let append = self.observed_time() - began;
-        let bytes: usize =
-            turn.iter().flat_map(Batch::iter).map(|it| it.key.len() + it.value.map_or(0, <[u8]>::len)).sum();
+        let bytes: usize = turn.iter().map(|batch| batch.as_bytes().len()).sum();
         self.sync_time = append.saturating_sub(BYTE_TIME * bytes as u32).max(BYTE_TIME);
         let is_large =
             |batch: &&Batch| lane::kind(lane::of_row(batch.at(0).table, batch.at(0).key)) == LaneKind::Large;
