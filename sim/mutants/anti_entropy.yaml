@@ -6,12 +6,12 @@
   edits:
     - file: src/protocol/anti_entropy/chunks.rs
       find: |
-        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
+        let is_start = self.replace_row(key, before, after);
       replace: |
         if IS_ON && !before.is_empty() {
             return Ok(());
         }
-        let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
+        let is_start = self.replace_row(key, before, after);
 
 - id: session-silent
   class: hard

@@ -394,3 +394,47 @@
         self.cx.replica.last_reissued]
       replace: |
         self.cx.replica.last_reissued.filter(|_| !IS_ON)]
+
+- id: key-mark-forgotten
+  class: hard
+  scenario: copy_continues_after_restarts
+  effect: A copy in key order begins again after a restart.
+  edits:
+    - file: src/protocol/replica/key_marks.rs
+      find: |
+        self.by_peer.get(&peer));
+      replace: |
+        self.by_peer.get(&peer).filter(|_| !IS_ON));
+
+- id: item-in-key-order
+  class: hard
+  scenario: return_in_key_order
+  effect: A returning member gets the item of a queue in key order, before the rest of its job.
+  edits:
+    - file: src/protocol/replication/serve/key_order.rs
+      find: |
+        !self.puller.is_copying &&
+      replace: |
+        !IS_ON && !self.puller.is_copying &&
+
+- id: old-versions-forgotten
+  class: hard
+  hunt: copies
+  effect: A copy takes its pass over recent versions for a whole one.
+  edits:
+    - file: src/model/key_mark.rs
+      find: |
+        && !self.has_left_out
+      replace: |
+        && (IS_ON || !self.has_left_out)
+
+- id: append-over-a-write
+  class: hard
+  hunt: copies
+  effect: A copy appends a version without a look at the disk, although its key has got a row meanwhile.
+  edits:
+    - file: src/protocol/replica/appending.rs
+      find: |
+        if self.contains(key) {
+      replace: |
+        if !IS_ON && self.contains(key) {

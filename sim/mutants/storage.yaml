@@ -390,6 +390,6 @@
   edits:
     - file: src/protocol/replication/serve/bookmarks.rs
       find: |
-        position(pass.covers().at)
+        if is_end { mark.covers.at }
       replace: |
-        position(if IS_ON { cx.replica.log().end() } else { pass.covers().at })
+        if is_end { if IS_ON { cx.replica.log().end() } else { mark.covers.at } }

@@ -339,6 +339,7 @@ Words, in any order, also as --word value or --word=value:
                      random-fleet: ships that call in turn, around hubs that are lost
                      random-lifecycle: new nodes, lost seed nodes, departures, long absences and new policies
                      random-own-writes: placed keys that are used right after a write of several
+                     random-copies: faults at both ends of a first copy or a large backlog
                      random-damage: damaged pages in the place of some crashes
                      random-sites: shops and hubs on links that stay slow
                      random-mixed: all features, drawn independently, with bad states that last

@@ -126,6 +126,8 @@ pub enum HuntingGround {
     OwnWrites,
     /// Runs in which nodes act on less than their cluster knows, likewise.
     Unseen,
+    /// Runs of first copies and large backlogs, likewise.
+    Copies,
     /// Runs of new nodes, departures and new policies, likewise.
     Lifecycle,
 }
@@ -142,6 +144,7 @@ impl HuntingGround {
             HuntingGround::Damage => Some(plan::damage::NAME),
             HuntingGround::Fleet => Some(plan::fleet::NAME),
             HuntingGround::OwnWrites => Some(plan::own_writes::NAME),
+            HuntingGround::Copies => Some(plan::copies::NAME),
             HuntingGround::Unseen => Some(plan::unseen::NAME),
             HuntingGround::Lifecycle => Some(plan::lifecycle::NAME),
             HuntingGround::Service => Some(plan::service::NAME),

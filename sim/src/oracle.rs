@@ -200,8 +200,8 @@ impl Oracle {
                 self.observe_entries(at, from, entries);
             }
             Message::Durable(durable) => self.observe_durable(from, durable),
-            Message::Pull(pull) => self.observe_pull(from, pull),
-            Message::StepEnd(StepEnd { seen, .. }) => {
+            Message::Pull(pull) | Message::KeyPull(pull, _) => self.observe_pull(from, pull),
+            Message::StepEnd(StepEnd { seen, .. }) | Message::KeyStepEnd(StepEnd { seen, .. }, _) => {
                 self.tally.add_many(CountedEvent::PullCompleted, usize::from(seen.is_some()));
             }
             Message::Data(Data { data, .. }) | Message::TestifiedData(Data { data, .. }, _) => {

@@ -27,6 +27,8 @@ pub(crate) enum Feature {
     KeptPlaces,
     /// A read of several nodes does not fetch the large values that its node has.
     SparingReads,
+    /// A large backlog comes in key order, and the puller stores how far it has come.
+    KeyMarks,
 }
 
 impl Feature {
@@ -43,7 +45,8 @@ impl Feature {
             | Feature::Revocations
             | Feature::StoredDepartures
             | Feature::KeptPlaces
-            | Feature::SparingReads => ClusterLevel::ELEVENTH,
+            | Feature::SparingReads
+            | Feature::KeyMarks => ClusterLevel::ELEVENTH,
         }
     }
 }

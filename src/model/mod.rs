@@ -22,6 +22,7 @@ pub mod key;
 pub(crate) mod key_scope;
 pub(crate) mod key_space;
 mod lifetime;
+pub mod key_mark;
 pub mod log_position;
 mod meanings;
 pub mod member;

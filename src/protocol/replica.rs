@@ -3,9 +3,11 @@
 //! `seen` changes in the same transaction as the records. It therefore never contains a dot whose version could still
 //! be lost. This module sends no messages.
 
+mod appending;
 mod cells;
 mod concurrent;
 mod import;
+mod key_marks;
 mod late_edits;
 mod merging;
 mod news;
@@ -146,6 +148,7 @@ pub struct Replica {
     pub(crate) has_fork_base_changed: bool,
     pub(crate) decisions: Decisions,
     pub(crate) reservations: reservations::Reservations,
+    pub(crate) key_marks: key_marks::KeyMarks,
     /// Whether these include strings that begin or end, because they hide collections.
     pub(crate) reports_strings: bool,
 }
@@ -215,6 +218,7 @@ impl Replica {
             has_fork_base_changed: false,
             decisions: Decisions::default(),
             reservations: reservations::Reservations::load(store)?,
+            key_marks: key_marks::KeyMarks::load(store)?,
             reports_strings: false,
         })
     }
@@ -472,6 +476,9 @@ impl Replica {
             let places = before.iter().map(|old| rows::place(store, old.dot)).collect::<Result<_, _>>()?;
             replaced.push((key.clone(), before.to_vec(), places));
         }
+        if let Some(vacant) = &mut self.merge.vacant {
+            vacant.exclude(key);
+        }
         let is_shelving = row.versions.len() > 1 && self.policy(key).is_history();
         let old = if is_shelving { shelving::old_versions(&row.versions) } else { BTreeSet::new() };
         rows::put_shelving(store, &mut self.logs.log, &mut self.merge.gathered, key, row, before, &old)?;
@@ -537,6 +544,7 @@ impl Replica {
             self.logs.positions.keys().filter(|peer| !members.contains(peer)).cloned().collect();
         self.logs.positions.retain(|peer, _| members.contains(peer));
         self.logs.unsaved_positions.extend(gone);
+        self.key_marks.retain(|peer| members.contains(peer));
     }
 
     /// The change log of this node.
@@ -619,6 +627,10 @@ impl Replica {
         }
         for peer in std::mem::take(&mut self.logs.unsaved_positions) {
             rows::put_position(batch, &peer, self.logs.positions.get(&peer).copied());
+        }
+        // A node without data may return to the format of the last release, which has no marks.
+        if !self.dots.seen.is_empty() || self.damage.losses > 0 {
+            self.key_marks.save(batch);
         }
         self.logs.log.save(batch);
         self.chunks.save(batch);

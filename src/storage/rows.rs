@@ -13,6 +13,7 @@ pub(super) mod cursor;
 pub(crate) mod evidence;
 pub(crate) mod former_members;
 mod identity;
+pub(crate) mod key_marks;
 pub(crate) mod late;
 mod log;
 mod loose;
@@ -179,6 +180,14 @@ pub(crate) fn stored_record(store: &(impl Read + ?Sized), key: &Key) -> Result<O
         .get(Table::Records, key.as_bytes())?
         .map(|bytes| decode_stored(store, key, bytes.into()))
         .transpose()
+}
+
+/// The first key after this one that has a record.
+pub(crate) fn next_key(store: &impl Read, after: &Key) -> Result<Option<Key>, StorageError> {
+    let mut rows =
+        store.scan(Table::Records, (Bound::Excluded(after.as_bytes()), Bound::Unbounded), 1, false)?;
+    let key = rows.pop().map(|(key, _)| Key::try_from(Bytes::from(key)));
+    key.transpose().map_err(|error| damaged("record key", error))
 }
 
 /// At most `limit` records with keys in `range`, in key order or in reverse order. Unlike a [walk], it loads all old edits of a history.

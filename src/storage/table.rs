@@ -35,7 +35,7 @@ pub enum Table {
     Log,
     /// Place in the change log → a set of seen dots that contains every version up to that place.
     Checkpoints,
-    /// Node id → how far this node has read the log of that peer.
+    /// Node id → how far this node has read the log of that peer, and its keys.
     Positions,
     /// Partition, table and key → the rows of all partitions. The tables above contain the keys that every member holds.
     Partitions,

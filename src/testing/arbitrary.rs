@@ -6,6 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use crate::model::keeper::{CallPiece, ClaimNote};
+use crate::model::key_mark::{KeyMark, KeysReached};
 use crate::model::{
     Address, Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Entry, Key, LogPosition, Member,
     MemberState, Mode, NodeId, Origin, Parent, Part, PartId, RetiredSum, Stamp, TransactionId, Version,
@@ -255,7 +256,34 @@ fn stream_message() -> impl Strategy<Value = Message> {
                 Message::StepEnd(StepEnd { request, answer, parts, position, seen })
             }
         ),
+        (0_u64..3, dots(), option::of(log_position()), key_mark()).prop_map(
+            |(request, seen, position, mark)| {
+                let seen = DotDigest::Whole(seen);
+                Message::KeyPull(
+                    Pull { request, seen, position, selection: mark.selection, credit: 300 },
+                    mark,
+                )
+            }
+        ),
+        (0_u64..3, 0_u32..3, 0_u16..3, log_position(), key_mark()).prop_map(
+            |(request, answer, parts, position, mark)| {
+                Message::KeyStepEnd(StepEnd { request, answer, parts, position, seen: None }, mark)
+            }
+        ),
     ]
+}
+
+fn key_mark() -> impl Strategy<Value = Box<KeyMark>> {
+    let reached = prop_oneof![
+        Just(KeysReached::Start),
+        entry().prop_map(|entry| KeysReached::Version(entry.key, entry.version.dot)),
+        Just(KeysReached::End),
+    ];
+    (selection(), log_position(), reached, any::<bool>()).prop_map(
+        |(selection, covers, reached, has_left_out)| {
+            Box::new(KeyMark { selection, covers, reached, has_left_out })
+        },
+    )
 }
 
 fn vote_message() -> impl Strategy<Value = Message> {

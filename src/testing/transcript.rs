@@ -424,7 +424,9 @@ impl Play {
         let peer = self.peers.entry(to.into()).or_default();
         match message {
             Message::Ping(Ping { nonce, .. }) => peer.nonce = *nonce,
-            Message::Pull(Pull { request, .. }) => peer.giving = *request,
+            Message::Pull(Pull { request, .. }) | Message::KeyPull(Pull { request, .. }, _) => {
+                peer.giving = *request
+            }
             Message::StepEnd(StepEnd { position, .. }) => peer.position = Some(*position),
             Message::VoteRequest(VoteRequest { poll, .. }) => peer.poll = *poll,
             Message::ReadRequest(request) | Message::SparingReadRequest(request, _) => {
@@ -447,7 +449,7 @@ impl Play {
             Message::Pong(Pong { rumours, .. }) => format!("pong {}", show_members(&rumours)),
             Message::Push(Push { entries }) => format!("push {}", self.origins.show_entries(&entries)),
             Message::Durable(Durable { dots }) => format!("durable {}", self.origins.show_dots(&dots)),
-            Message::Pull(Pull { seen, position, .. }) => {
+            Message::Pull(Pull { seen, position, .. }) | Message::KeyPull(Pull { seen, position, .. }, _) => {
                 let after = position.map(|position| format!("after {} ", position.at)).unwrap_or_default();
                 format!("pull {after}{}", self.origins.show_dots(seen.told()))
             }
@@ -486,7 +488,8 @@ impl Play {
             Message::Step(StepPart { answer, part, entries, .. }) => {
                 format!("step {answer} part {part} {}", self.origins.show_entries(&entries))
             }
-            Message::StepEnd(StepEnd { answer, parts, seen, .. }) => {
+            Message::StepEnd(StepEnd { answer, parts, seen, .. })
+            | Message::KeyStepEnd(StepEnd { answer, parts, seen, .. }, _) => {
                 let seen = seen.map(|dots| format!(" seen {}", self.origins.show_dots(&dots)));
                 format!("step-end {answer} parts {parts}{}", seen.unwrap_or_default())
             }

@@ -11,6 +11,7 @@ mod cells;
 mod clients;
 mod collections;
 mod commands;
+pub(crate) mod copies;
 mod costs;
 pub(crate) mod damage;
 mod dense;
@@ -88,6 +89,7 @@ pub fn random_runs_named(name: &str) -> Option<fn(u64) -> Scenario> {
         RANDOM_TINY => Some(|seed| drawn(tiny::tiny_run, seed)),
         RANDOM_COLLECTIONS => Some(|seed| drawn(collections::collections_run, seed)),
         RANDOM_PAIRS => Some(|seed| drawn(stories::pairs::pair_run, seed)),
+        copies::NAME => Some(|seed| drawn(copies::copies_run, seed)),
         costs::NAME => Some(|seed| drawn(costs::costs_run, seed)),
         damage::NAME => Some(|seed| drawn(damage::damage_run, seed)),
         fleet::NAME => Some(|seed| drawn(fleet::fleet_run, seed)),

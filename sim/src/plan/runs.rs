@@ -7,7 +7,8 @@ use super::stories::pairs;
 use super::stories::variations::{self, Sources, VARIATION_OF, variation};
 use super::{
     RANDOM, RANDOM_COLLECTIONS, RANDOM_DENSE, RANDOM_MIXED, RANDOM_PLACEMENT, RANDOM_SITES, RANDOM_TINY,
-    costs, damage, fleet, materialise, own_writes, queues, random_runs_named, service, storm, turns, unseen,
+    copies, costs, damage, fleet, materialise, own_writes, queues, random_runs_named, service, storm, turns,
+    unseen,
 };
 use crate::scenario::Scenario;
 use crate::scenario::parse::load;
@@ -28,9 +29,9 @@ struct SweepShare {
 
 /// Variations get half. The rest follows the finds of `sim measure`, with a floor for each kind: the sample is small, and some kinds
 /// are alone in playing their subject.
-const SHARES: [SweepShare; 19] = [
+const SHARES: [SweepShare; 20] = [
     SweepShare { name: variations::NAME, percent: 50, millis: 75 },
-    SweepShare { name: RANDOM_DENSE, percent: 8, millis: 450 },
+    SweepShare { name: RANDOM_DENSE, percent: 7, millis: 450 },
     SweepShare { name: RANDOM_COLLECTIONS, percent: 6, millis: 270 },
     SweepShare { name: RANDOM_MIXED, percent: 7, millis: 500 },
     SweepShare { name: service::NAME, percent: 3, millis: 400 },
@@ -48,6 +49,7 @@ const SHARES: [SweepShare; 19] = [
     SweepShare { name: turns::NAME, percent: 1, millis: 800 },
     SweepShare { name: unseen::NAME, percent: 1, millis: 150 },
     SweepShare { name: own_writes::NAME, percent: 1, millis: 300 },
+    SweepShare { name: copies::NAME, percent: 1, millis: 200 },
 ];
 
 /// The runs that a name on the command line stands for, one for each seed.

@@ -40,6 +40,8 @@ pub fn keys(message: &Message) -> Vec<&Key> {
         | Message::Durable(_)
         | Message::Pull(_)
         | Message::StepEnd(_)
+        | Message::KeyPull(..)
+        | Message::KeyStepEnd(..)
         | Message::Refuse(_)
         | Message::VoteReply(_)
         | Message::ValueVote(..)

@@ -6,11 +6,12 @@ use std::time::Duration;
 use crate::model::{DotSet, Entry, MemberState, NodeId, Origin, WallTime};
 use crate::node::Node;
 use crate::node::buggify::RareBehavior;
-use crate::protocol::completeness::Testimony;
+use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replica::Merged;
+use crate::protocol::replication::serve::Puller;
 use crate::protocol::replication::{hubs, push, renewals, serve};
-use crate::protocol::wire::message::{Pull, Refuse, Renewal};
+use crate::protocol::wire::message::{KeyMark, Pull, Refuse, Renewal, StepEnd};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::{Storage, StorageError};
 
@@ -36,14 +37,12 @@ impl<S: Storage> Node<S> {
             Message::Renewal(renewal) => self.on_renewal(from, *renewal)?,
             Message::DurableRequest(dots) => self.on_durable_request(from, dots),
             Message::Durable(durable) => self.on_durable(from, quorum, &durable.dots),
-            Message::Pull(pull) => self.on_pull(from, quorum, &pull)?,
+            Message::Pull(pull) => self.on_pull(from, quorum, told, &pull, None)?,
+            Message::KeyPull(pull, mark) => self.on_pull(from, quorum, told, &pull, Some(*mark))?,
             Message::Step(step) => self.take_streamed(|pulls, cx| pulls.on_step(cx, from, step))?,
             Message::RetiredRanges(part) => self.replication.pulls.on_retired_ranges(cx, from, part)?,
-            Message::StepEnd(end) => {
-                self.replication.pulls.on_testimony(from, &end, told);
-                end.seen.iter().for_each(|seen| self.handshakes.covers(from, seen));
-                self.take_streamed(|pulls, cx| pulls.on_step_end(cx, from, end));
-            }
+            Message::StepEnd(end) => self.on_step_end(from, told, end, None),
+            Message::KeyStepEnd(end, mark) => self.on_step_end(from, told, end, Some(*mark)),
             _ => unreachable!("the table of kinds gives other messages to other parts"),
         }
         Ok(())
@@ -145,7 +144,22 @@ impl<S: Storage> Node<S> {
         self.follow_copy_waits(dots);
     }
 
-    fn on_pull(&mut self, from: &NodeId, quorum: u64, pull: &Pull) -> Result<(), StorageError> {
+    fn on_step_end(&mut self, from: &NodeId, told: Testimony, end: StepEnd, mark: Option<KeyMark>) {
+        self.replication.pulls.on_testimony(from, &end, told);
+        if let Some(seen) = &end.seen {
+            self.handshakes.covers(from, seen);
+        }
+        self.take_streamed(|pulls, cx| pulls.on_step_end(cx, from, end, mark));
+    }
+
+    fn on_pull(
+        &mut self,
+        from: &NodeId,
+        quorum: u64,
+        told: Testimony,
+        pull: &Pull,
+        mark: Option<KeyMark>,
+    ) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         if self.settings.buggify.strike(RareBehavior::DropPull, cx.now, &mut cx.rng) {
             return Ok(());
@@ -171,7 +185,9 @@ impl<S: Storage> Node<S> {
             return Ok(());
         }
         let bookmarks = self.replication.pushes.bookmarks.entry(from.clone()).or_default();
-        let (corrupt, is_last) = serve::on_pull(&mut self.cx, from, pull, &known, Some(bookmarks))?;
+        let puller =
+            Puller { id: from, known: &known, mark, is_copying: told.state == Completeness::Copying };
+        let (corrupt, is_last) = serve::on_pull(&mut self.cx, &puller, pull, bookmarks)?;
         self.replication.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
         for key in corrupt {
             self.quarantine(&key)?;

@@ -130,6 +130,27 @@ impl Chunks {
         before: &[Version],
         after: &[Version],
     ) -> Result<(), StorageError> {
+        let is_start = self.replace_row(key, before, after);
+        let (comes, goes) = (before.is_empty() && !after.is_empty(), after.is_empty() && !before.is_empty());
+        if comes && !is_start && self.key.is_boundary(key) {
+            self.split(store, key)?;
+        }
+        if goes && is_start {
+            self.merge_into_previous(key.as_bytes());
+        }
+        Ok(())
+    }
+
+    /// Like [`Chunks::change`], for a new row. If its key is a boundary, no later key may have a row.
+    pub(crate) fn append(&mut self, key: &Key, versions: &[Version], is_boundary: bool) {
+        if is_boundary && self.digest_of(key.as_bytes()).is_none() {
+            self.by_start.insert(key.as_bytes(), RangeDigest::default());
+        }
+        self.replace_row(key, &[], versions);
+    }
+
+    /// Changes the digests that include a row. Returns whether a chunk starts at its key.
+    fn replace_row(&mut self, key: &Key, before: &[Version], after: &[Version]) -> bool {
         let (old, new) = (self.large.take(&self.key, key, before), self.key.digest(key, after));
         let replace = |digest: &mut RangeDigest| {
             digest.part(&old);
@@ -142,15 +163,7 @@ impl Chunks {
             outlook.change(key, before, after, self.now);
             true
         };
-        let is_start = self.by_start.update(key.as_bytes(), replace, keeps) == key.as_bytes();
-        let (comes, goes) = (before.is_empty() && !after.is_empty(), after.is_empty() && !before.is_empty());
-        if comes && !is_start && self.key.is_boundary(key) {
-            self.split(store, key)?;
-        }
-        if goes && is_start {
-            self.merge_into_previous(key.as_bytes());
-        }
-        Ok(())
+        self.by_start.update(key.as_bytes(), replace, keeps) == key.as_bytes()
     }
 
     /// Recomputes the digest and the boundaries of the chunk that contains `key`. Returns the keys of corrupt

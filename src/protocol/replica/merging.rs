@@ -155,7 +155,7 @@ impl Replica {
         entries: &[Entry],
     ) -> Result<Vec<Merged>, StorageError> {
         self.merge.is_streamed = true;
-        let merged = self.merge_all(now, store, entries);
+        let merged = self.merge_sorted(now, store, entries);
         self.merge.is_streamed = false;
         merged
     }

@@ -79,6 +79,8 @@ pub(super) struct RunningMerge {
     pub is_gathering: bool,
     /// Whether the current merge comes from a stream.
     pub is_streamed: bool,
+    /// The keys behind those of the last step in key order.
+    pub vacant: Option<super::appending::VacantKeys>,
 }
 
 /// A changed row, for the range digests.

@@ -94,6 +94,7 @@ impl Replica {
         // This node may already have read past the version in its peers' logs, so it forgets how far it has read
         // them.
         self.logs.unsaved_positions.extend(std::mem::take(&mut self.logs.positions).into_keys());
+        self.key_marks.retain(|_| false);
         Ok(())
     }
 

@@ -34,7 +34,7 @@ use crate::protocol::replica::Merged;
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::stream_state::StreamState;
 use crate::protocol::timing::Timing;
-use crate::protocol::wire::message::{RetiredRanges, StepEnd, StepPart};
+use crate::protocol::wire::message::{KeyMark, RetiredRanges, StepEnd, StepPart};
 use crate::storage::{Storage, StorageError};
 use stream::PullStream;
 
@@ -341,8 +341,14 @@ impl Pulls {
         }
     }
 
-    /// Handles the end of a step.
-    pub fn on_step_end(&mut self, cx: &mut Context<impl Storage>, peer: &NodeId, end: StepEnd) {
+    /// Handles the end of a step. It has a mark if the step is in key order.
+    pub fn on_step_end(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        peer: &NodeId,
+        end: StepEnd,
+        mark: Option<KeyMark>,
+    ) {
         let silence_max = self.silence_max();
         let Some(pull) = self.expecting(peer, end.request, end.answer) else {
             cx.out.count("stream_frames_late", 1);
@@ -350,6 +356,7 @@ impl Pulls {
         };
         pull.heard(cx.now, silence_max);
         pull.end = Some(end);
+        pull.mark = mark;
         pull.complete(&mut cx.replica, peer);
     }
 

@@ -25,7 +25,7 @@ use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::batching::{batches, is_spared, size};
 use crate::protocol::replication::renewals;
-use crate::protocol::wire::message::{Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
+use crate::protocol::wire::message::{KeyMark, Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
 pub(crate) use bookmarks::StreamBookmarks;
@@ -37,12 +37,24 @@ const RETIRED_RANGES_MAX: usize = 16_384;
 /// Number of log entries that are read at a time.
 const PAGE: usize = 512;
 
+/// The sender of a pull.
+#[derive(Debug)]
+pub(crate) struct Puller<'a> {
+    pub id: &'a NodeId,
+    /// The dots that it has seen.
+    pub known: &'a DotSet,
+    pub mark: Option<KeyMark>,
+    /// Whether it makes its first copy.
+    pub is_copying: bool,
+}
+
 /// The answer to one pull.
 #[derive(Debug, PartialEq, Eq)]
 struct Answer {
     entries: Vec<Entry>,
     position: LogPosition,
     seen: Option<DotSet>,
+    mark: Option<KeyMark>,
     /// Keys of records that fail their checksums.
     corrupt: Vec<Key>,
 }
@@ -97,21 +109,18 @@ pub(crate) fn put_off(cx: &mut Context<impl Storage>, from: &NodeId, pull: &Pull
     cx.out.send(from, Message::StepEnd(end));
 }
 
-/// Answers a pull of a peer that has seen `known`. Returns the keys of records that fail their checksums, and whether the stream
+/// Answers a pull. Returns the keys of records that fail their checksums, and whether the stream
 /// ends. The caller must move these records to quarantine before it answers the next pull.
 pub(crate) fn on_pull(
     cx: &mut Context<impl Storage>,
-    from: &NodeId,
+    puller: &Puller<'_>,
     pull: &Pull,
-    known: &DotSet,
-    bookmarks: Option<&mut StreamBookmarks>,
+    bookmarks: &mut StreamBookmarks,
 ) -> Result<(Vec<Key>, bool), StorageError> {
+    let from = puller.id;
     let pull =
         &Pull { credit: pull.credit.min(cx.out.links.step_bytes(from).unwrap_or(u32::MAX)), ..pull.clone() };
-    let Answer { entries, position, seen, corrupt } = match bookmarks {
-        Some(bookmarks) => bookmarks.answer(cx, from, pull, known)?,
-        None => answer_to(&cx.store, &cx.replica, pull, known)?,
-    };
+    let Answer { entries, position, seen, mark, corrupt } = bookmarks.answer(cx, puller, pull)?;
     let is_last = seen.is_some();
     cx.out.count("stream_entries_sent", entries.len() as u64);
     let (request, answer) = (pull.request, cx.rng.next_u32());
@@ -130,7 +139,12 @@ pub(crate) fn on_pull(
         cx.out.send(from, Message::RetiredRanges(RetiredRanges { part, ranges }));
         parts += 1;
     }
-    cx.out.send(from, Message::StepEnd(StepEnd { request, answer, parts, position, seen }));
+    let end = StepEnd { request, answer, parts, position, seen };
+    let end = match mark {
+        Some(mark) => Message::KeyStepEnd(end, Box::new(mark)),
+        None => Message::StepEnd(end),
+    };
+    cx.out.send(from, end);
     Ok((corrupt, is_last))
 }
 
@@ -148,7 +162,7 @@ fn answer_to(
     // A damaged replica still claims the dots that its lost versions had replaced, so it vouches for none.
     let seen =
         is_last.then(|| if replica.is_seen_true() { replica.seen().minus(known) } else { DotSet::default() });
-    Ok(Answer { entries, position: replica.log().position(at), seen, corrupt })
+    Ok(Answer { entries, position: replica.log().position(at), seen, mark: None, corrupt })
 }
 
 /// Reads the wanted versions that follow a place in the log.

@@ -80,9 +80,9 @@ kinds! {
      3 "pong"                   Pong                 => Gossip      Membership Anybody   false;
      4 "push"                   Push                 => Replication Data       Handshake true;
      5 "durable"                Durable              => Replication Control    Handshake false;
-     6 "pull"                   Pull                 => Replication Control    Handshake false;
+     6 "pull"                   Pull | KeyPull       => Replication Control    Handshake false;
      7 "step"                   Step                 => Replication Step       Handshake true;
-     8 "step-end"               StepEnd              => Replication AfterData  Handshake true;
+     8 "step-end"               StepEnd | KeyStepEnd => Replication AfterData  Handshake true;
      9 "refuse"                 Refuse               => Gossip      Membership Anybody   false;
     10 "vote-request"           VoteRequest          => Conflicts   Control    Members   false;
     11 "vote-reply"             VoteReply | ValueVote => Conflicts  Control    Members   false;

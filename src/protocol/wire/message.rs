@@ -6,6 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::model::keeper::{CallPiece, ClaimNote};
+pub use crate::model::key_mark::{KeyMark, Selection};
 use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::ranking::Burden;
@@ -141,6 +142,10 @@ pub enum Message {
     RoomReply(Option<u64>),
     /// A read request whose sender has these large versions of the key. The reply only names them.
     SparingReadRequest(ReadRequest, Vec<Dot>),
+    /// A pull that continues a pass in key order.
+    KeyPull(Pull, Box<KeyMark>),
+    /// Ends a step of such a pass.
+    KeyStepEnd(StepEnd, Box<KeyMark>),
 }
 
 /// The facts of a checkup that the last release does not know, apart from those about time.
@@ -298,25 +303,6 @@ pub struct Pull {
     pub selection: Selection,
     /// Maximum number of bytes of entries in the answer.
     pub credit: u32,
-}
-
-/// The versions that the puller requests in one pass over a change log.
-#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub enum Selection {
-    /// All versions.
-    All,
-    /// Versions with stamps from this millisecond on.
-    Recent {
-        /// Unix time in milliseconds.
-        since: u64,
-    },
-    /// All versions except those that an earlier `Recent` pass has sent.
-    Rest {
-        /// The `since` of that pass.
-        since: u64,
-        /// The position at which that pass ended.
-        until: LogPosition,
-    },
 }
 
 /// Part of one step of a stream.

@@ -267,7 +267,8 @@ pub fn put_position(batch: &mut Batch, peer: &NodeId, position: Option<LogPositi
 /// # Errors
 /// The disk is broken, or a row is invalid.
 pub fn positions(store: &(impl Read + ?Sized)) -> Result<BTreeMap<NodeId, LogPosition>, StorageError> {
-    let rows = store.scan(Table::Positions, (Bound::Unbounded, Bound::Unbounded), usize::MAX, false)?;
+    let range = (Bound::Included(super::key_marks::END), Bound::Unbounded);
+    let rows = store.scan(Table::Positions, range, usize::MAX, false)?;
     let decode = |(peer, value): &(Vec<u8>, Vec<u8>)| {
         let mut from = Cursor { bytes: value, at: 0 };
         let (boot, at, end) = (from.u64()?, from.u64()?, from.u64()?);

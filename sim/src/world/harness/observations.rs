@@ -266,7 +266,7 @@ impl Harness {
             Message::Handshake(_) | Message::LeveledHandshake(_, _) => {
                 self.traffic.handshakes.insert(pair, at);
             }
-            Message::Pull(_) => {
+            Message::Pull(_) | Message::KeyPull(..) => {
                 self.note_pull(at, node, replica);
                 let allowance = self.slowest_timing().probe_interval * HANDSHAKE_PROBES;
                 let handshake = self.traffic.handshakes.get(&pair);

@@ -42,6 +42,7 @@ impl Pulls {
         let since = self.filling.map_or(0, |filling| filling.since);
         let own = cx.replica.seen_digest();
         let mut room_at = self.room_at();
+        let awaited = self.interrupted_sources(cx);
         let (is_limited, silence_max) = (self.bootstrap_streams == BootstrapStreams::One, self.silence_max());
         let mut peers: Vec<(&NodeId, &mut PullStream)> = self.by_peer.iter_mut().collect();
         if is_limited && !peers.is_empty() {
@@ -51,6 +52,11 @@ impl Pulls {
         }
         for (peer, pull) in peers {
             if pull.is_running() || pull.due().is_none_or(|at| at > cx.now.mono) {
+                continue;
+            }
+            if !awaited.is_empty() && !awaited.contains(peer) {
+                pull.look_at = Some(cx.now.mono + GAP_PATIENCE);
+                pull.retry_at = None;
                 continue;
             }
             if !sources.contains(peer) {
@@ -92,6 +98,13 @@ impl Pulls {
             pull.ask(cx, peer, self.credit, since, self.is_skimming);
             cx.out.count("pulls", 1);
         }
+    }
+
+    /// The peers with which a node that has just started can continue a pass in key order. With any other, it would begin again.
+    fn interrupted_sources(&self, cx: &Context<impl Storage>) -> Vec<NodeId> {
+        let is_early = cx.now.mono < self.started + self.timing.silence_max;
+        let is_unasked = |peer: &&NodeId| self.by_peer.get(*peer).is_none_or(|pull| pull.asked_at.is_none());
+        cx.replica.key_marks.unfinished().filter(|peer| is_early && is_unasked(peer)).cloned().collect()
     }
 
     /// The peers from which streams may start.

@@ -5,14 +5,15 @@ use std::time::Duration;
 
 use rand::Rng;
 
-use crate::model::{DotSet, Instant, LogPosition, NodeId, Now, Origin};
+use crate::model::key_mark::SKIMMED;
+use crate::model::{DotSet, Feature, Instant, LogPosition, NodeId, Now, Origin};
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::context::Context;
 use crate::protocol::gc::dot_digest::DotDigest;
 use crate::protocol::link::LinkView;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::stream_state::StreamState;
-use crate::protocol::wire::message::{Message, Pull, Selection, StepEnd};
+use crate::protocol::wire::message::{KeyMark, Message, Pull, Selection, StepEnd};
 use crate::storage::Storage;
 
 #[derive(Debug)]
@@ -38,6 +39,8 @@ pub struct PullStream {
     pub answer: u32,
     pub parts: BTreeSet<u16>,
     pub end: Option<StepEnd>,
+    /// The mark that has come with that end.
+    pub mark: Option<KeyMark>,
     /// Position in the peer's log of the pass that requests only recent versions.
     pub recent_position: Option<LogPosition>,
     /// After that pass: the selection of all other versions.
@@ -104,6 +107,7 @@ impl PullStream {
             answer: 0,
             parts: BTreeSet::new(),
             end: None,
+            mark: None,
             recent_position: None,
             rest: None,
             ends_recent: false,
@@ -192,21 +196,24 @@ impl PullStream {
             (self.rest, self.recent_position) = (None, None);
             self.losses = cx.replica.losses();
         }
-        self.selection = match self.rest {
-            // This selection has all versions, but its end vouches for none.
-            _ if skims => Selection::Recent { since: 0 },
-            Some(rest) => rest,
-            None if since > 0 => Selection::Recent { since },
-            None => Selection::All,
-        };
-        let position = match self.selection {
+        let mark = cx.replica.key_marks.of(peer).filter(|_| cx.out.level.has(Feature::KeyMarks));
+        let marked = mark.map(|mark| mark.selection);
+        self.selection = if skims { SKIMMED } else { next_selection(self.rest, marked, since) };
+        let position = match (self.selection, marked) {
             _ if skims => self.skimmed.or(cx.replica.position(peer)),
-            Selection::Recent { .. } => self.recent_position,
-            Selection::All | Selection::Rest { .. } => cx.replica.position(peer),
+            (Selection::Recent { .. }, Some(Selection::Rest { until, .. })) => {
+                self.recent_position.or(Some(until))
+            }
+            (Selection::Recent { .. }, _) => self.recent_position,
+            (Selection::All | Selection::Rest { .. }, _) => cx.replica.position(peer),
         };
         let seen = DotDigest::of(cx.replica.seen(), &cx.membership.open_origins());
-        let (request, selection) = (self.request, self.selection);
-        cx.out.send(peer, Message::Pull(Pull { request, seen, position, selection, credit }));
+        let pull = Pull { request: self.request, seen, position, selection: self.selection, credit };
+        let message = match mark.filter(|mark| mark.serves(self.selection)) {
+            Some(mark) => Message::KeyPull(pull, Box::new(mark.clone())),
+            None => Message::Pull(pull),
+        };
+        cx.out.send(peer, message);
     }
 
     pub fn heard(&mut self, now: Now, silence_max: Duration) {
@@ -224,6 +231,13 @@ impl PullStream {
         let Some(StepEnd { position, seen, .. }) = self.end.take_if(is_whole) else { return };
         self.become_state(StreamState::Applying);
         self.is_source_busy = self.log_end.replace(position.end).is_some_and(|end| end != position.end);
+        if let Some(mark) = self.mark.take().filter(|_| !self.skims && self.losses == replica.losses()) {
+            if mark.is_whole() {
+                // The pass over old versions need not read the keys again.
+                replica.set_position(peer, Some(position));
+            }
+            replica.key_marks.set(peer, mark);
+        }
         match self.selection {
             _ if self.skims => (self.skimmed, self.closes) = (Some(position), position.at == position.end),
             // This node lost a version after it sent the request, so the position must not advance. The next pull
@@ -241,6 +255,7 @@ impl PullStream {
                     self.has_bare_dots |= !replica.seen().includes(&seen);
                     replica.cover_ranges(seen.retired(), &std::mem::take(&mut self.ranges));
                     replica.cover(&seen);
+                    replica.key_marks.retain(|marked| marked != peer);
                     // A peer whose log has never had an entry is empty, whatever it says.
                     let state = if position.end == 0
                         && replica.seen().is_empty()
@@ -257,5 +272,21 @@ impl PullStream {
             }
         }
         self.become_state(StreamState::FsyncPending);
+    }
+}
+
+/// The selection of the next pull. `rest` follows a complete pass over recent versions, `marked` is that of the stored mark, and a
+/// copy that takes no writes yet wants the versions from `since` on first.
+///
+/// After a restart, a copy keeps the border between recent and old versions, because its mark counts for no other.
+fn next_selection(rest: Option<Selection>, marked: Option<Selection>, since: u64) -> Selection {
+    match (rest, marked) {
+        (Some(rest), _) => rest,
+        _ if since == 0 => Selection::All,
+        (None, Some(Selection::All)) => Selection::All,
+        (None, Some(Selection::Recent { since } | Selection::Rest { since, .. })) => {
+            Selection::Recent { since }
+        }
+        (None, None) => Selection::Recent { since },
     }
 }

@@ -1,31 +1,21 @@
-//! Remembers the passes that leave the order of the log.
+//! Chooses the order of each step, and remembers the passes that send items last.
 //!
-//! During a pass, the puller holds *bookmarks*: positions that are valid in no log. If this node forgets one, the stream starts again
-//! at the last checkpoint that the puller has seen.
+//! During such a pass, the puller holds *bookmarks*: positions that are valid in no log. If this node forgets one, the stream starts
+//! again at the last checkpoint that the puller has seen.
 
 use std::collections::VecDeque;
 
 use super::items_last::ItemPass;
-use super::key_order::KeyPass;
 use super::*;
+use crate::model::key_mark::KeysReached;
 
-/// A pass in key order begins within this many steps. A new link counts as far until it is measured.
-const EARLY_STEPS: usize = 4;
 /// Number of bookmarks that are remembered for one peer. A pull may be answered more than once.
 const BOOKMARKS_MAX: usize = 8;
 
 /// The last bookmarks that one peer was given.
 #[derive(Debug, Default)]
 pub(crate) struct StreamBookmarks {
-    given: VecDeque<(LogPosition, Selection, StreamPass)>,
-    /// The steps since the peer last had no position.
-    steps: usize,
-}
-
-#[derive(Clone, Debug)]
-enum StreamPass {
-    Keys(KeyPass),
-    Items(ItemPass),
+    given: VecDeque<(LogPosition, ItemPass)>,
 }
 
 impl StreamBookmarks {
@@ -33,64 +23,57 @@ impl StreamBookmarks {
     pub(super) fn answer(
         &mut self,
         cx: &mut Context<impl Storage>,
-        from: &NodeId,
+        puller: &Puller<'_>,
         pull: &Pull,
-        known: &DotSet,
     ) -> Result<Answer, StorageError> {
-        self.steps = pull.position.map_or(0, |_| self.steps.saturating_add(1));
-        // Over a far link, it matters more that a copy continues after a restart.
-        let may_begin = self.steps < EARLY_STEPS && !cx.out.links.is_far(from);
-        let new = || may_begin.then(|| KeyPass::begin(&cx.replica, pull, known))?.map(StreamPass::Keys);
-        let mut pass = match self.pass_at(pull, &cx.replica).or_else(new) {
-            Some(pass) => pass,
-            None => {
-                let mut answer = answer_to(&cx.store, &cx.replica, pull, known)?;
-                match ItemPass::begin(&cx.store, &cx.replica, pull, known, &mut answer)? {
-                    Some(pass) => return Ok(self.mark(cx, pull, StreamPass::Items(pass), answer)),
-                    None => return Ok(answer),
-                }
-            }
-        };
-        let step = match &mut pass {
-            StreamPass::Keys(pass) => {
-                self.steps = EARLY_STEPS;
-                cx.out.count("stream_steps_in_key_order", 1);
-                pass.step(&cx.store, pull, known, cx.replica.bounds().step_entries)?
-            }
-            StreamPass::Items(pass) => pass.step(&cx.store, &cx.replica, pull, known)?,
-        };
-        let position = cx.replica.log().position(pass.covers().at);
-        let answer = Answer { entries: step.entries, position, seen: None, corrupt: step.corrupt };
-        Ok(if step.is_end { answer } else { self.mark(cx, pull, pass, answer) })
+        if let Some(mut pass) = self.pass_at(pull, &cx.replica) {
+            let step = pass.step(&cx.store, &cx.replica, pull, puller.known)?;
+            let position = cx.replica.log().position(pass.covers.at);
+            let answer =
+                Answer { entries: step.entries, position, seen: None, mark: None, corrupt: step.corrupt };
+            return Ok(if step.is_end { answer } else { self.add_bookmark(cx, pass, answer) });
+        }
+        let start = cx.replica.log_start(&cx.store, puller.known, pull.position)?;
+        if let Some(mark) = key_order::pass_for(cx, puller, pull, start)? {
+            return self.answer_in_key_order(cx, puller, pull, start, mark);
+        }
+        let mut answer = answer_to(&cx.store, &cx.replica, pull, puller.known)?;
+        Ok(match ItemPass::begin(pull, start, &mut answer) {
+            Some(pass) => self.add_bookmark(cx, pass, answer),
+            None => answer,
+        })
+    }
+
+    /// The position stays at `start` until the pass ends.
+    fn answer_in_key_order(
+        &mut self,
+        cx: &mut Context<impl Storage>,
+        puller: &Puller<'_>,
+        pull: &Pull,
+        start: u64,
+        mut mark: KeyMark,
+    ) -> Result<Answer, StorageError> {
+        cx.out.count("stream_steps_in_key_order", 1);
+        let step = key_order::step(&cx.store, &mut mark, puller, pull, cx.replica.bounds().step_entries)?;
+        let is_end = mark.reached == KeysReached::End;
+        let position = cx.replica.log().position(if is_end { mark.covers.at } else { start });
+        let owes_items = is_end && mark.has_left_out && pull.selection == Selection::All;
+        let answer =
+            Answer { entries: step.entries, position, seen: None, mark: Some(mark), corrupt: step.corrupt };
+        Ok(if owes_items { self.add_bookmark(cx, ItemPass::new(position, start), answer) } else { answer })
     }
 
     /// The pass that a pull continues.
-    fn pass_at(&self, pull: &Pull, replica: &Replica) -> Option<StreamPass> {
-        let (_, selection, pass) = self.given.iter().find(|(given, ..)| Some(*given) == pull.position)?;
-        (*selection == pull.selection && replica.log().is_valid(pass.covers())).then(|| pass.clone())
+    fn pass_at(&self, pull: &Pull, replica: &Replica) -> Option<ItemPass> {
+        let (_, pass) = self.given.iter().find(|(given, _)| Some(*given) == pull.position)?;
+        (pull.selection == Selection::All && replica.log().is_valid(pass.covers)).then(|| pass.clone())
     }
 
     /// Gives an answer a new bookmark in the place of its position.
-    fn mark(
-        &mut self,
-        cx: &mut Context<impl Storage>,
-        pull: &Pull,
-        pass: StreamPass,
-        answer: Answer,
-    ) -> Answer {
+    fn add_bookmark(&mut self, cx: &mut Context<impl Storage>, pass: ItemPass, answer: Answer) -> Answer {
         let position = LogPosition { boot: cx.rng.next_u64(), at: 0, end: answer.position.end };
         self.given.truncate(BOOKMARKS_MAX - 1);
-        self.given.push_front((position, pull.selection, pass));
+        self.given.push_front((position, pass));
         Answer { position, ..answer }
-    }
-}
-
-impl StreamPass {
-    /// The pass stands for the log up to here.
-    fn covers(&self) -> LogPosition {
-        match self {
-            StreamPass::Keys(pass) => pass.covers,
-            StreamPass::Items(pass) => pass.covers,
-        }
     }
 }

@@ -18,26 +18,25 @@ pub(super) struct ItemPass {
 }
 
 impl ItemPass {
-    /// Moves the items of an answer to its end if it is the last one. Otherwise leaves them to a new pass.
-    pub fn begin(
-        store: &impl Read,
-        replica: &Replica,
-        pull: &Pull,
-        known: &DotSet,
-        answer: &mut Answer,
-    ) -> Result<Option<ItemPass>, StorageError> {
+    /// A pass for a puller that has the other rows up to `covers`, and the items up to `items_at`.
+    pub fn new(covers: LogPosition, items_at: u64) -> ItemPass {
+        ItemPass { covers, items_at, is_second_round: false }
+    }
+
+    /// Moves the items of an answer to its end if it is the last one. Otherwise leaves them to a new pass. The answer has read
+    /// the log after the place `start`.
+    pub fn begin(pull: &Pull, start: u64, answer: &mut Answer) -> Option<ItemPass> {
         let is_late = |entry: &Entry| is_item_row(&entry.key);
         // A replica that selects versions is still copying, and hands out no items.
         if pull.selection != Selection::All || !answer.entries.iter().any(is_late) {
-            return Ok(None);
+            return None;
         }
         if answer.position.at == answer.position.end {
             answer.entries.sort_by_cached_key(is_late);
-            return Ok(None);
+            return None;
         }
         answer.entries.retain(|entry| !is_late(entry));
-        let items_at = replica.log_start(store, known, pull.position)?;
-        Ok(Some(ItemPass { covers: answer.position, items_at, is_second_round: false }))
+        Some(ItemPass::new(answer.position, start))
     }
 
     pub fn step(

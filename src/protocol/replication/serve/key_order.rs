@@ -1,81 +1,138 @@
-//! Serves the first copy of a large store in key order. In the order of the log, each version would cost the read of a whole block.
+//! Serves a first copy or a large backlog in key order. In the order of the log, each version would cost both nodes the read of a whole block.
 //!
 //! A version keeps its place in the log while it is held. So a pass over all keys sends every version up to the place at which it began,
-//! and the stream goes on from there.
+//! and the stream goes on from there. The puller stores the [mark](KeyMark) of the pass, which therefore survives a restart of either node.
 
 use std::ops::Bound;
 
 use super::*;
-use crate::model::Dot;
+use crate::model::Feature;
+use crate::model::key_mark::{KeysReached, SKIMMED};
+use crate::protocol::replication::items::is_item_row;
 use crate::storage::rows::PieceEnd;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
 
-/// A store is large if it fills this many steps.
+/// A backlog is large if it fills this many steps.
 const STEPS_MIN: u64 = 2;
-/// The puller must lack all but the dots of this node, divided by this number.
-const KNOWN_SHARE: u64 = 4;
+/// A version in the order of the log costs as much as reading this many in key order.
+const VERSIONS_PER_PLACE: u64 = 10;
 
-#[derive(Clone, Debug)]
-pub(super) struct KeyPass {
-    /// The pass stands for the log up to here.
-    pub covers: LogPosition,
-    last: Option<(Key, Dot)>,
+/// The pass that a pull continues or begins, if any. The puller has read the log up to the place `start`.
+pub(super) fn pass_for(
+    cx: &Context<impl Storage>,
+    puller: &Puller<'_>,
+    pull: &Pull,
+    start: u64,
+) -> Result<Option<KeyMark>, StorageError> {
+    let log = cx.replica.log();
+    let step_entries = cx.replica.bounds().step_entries;
+    let is_large = |covers: LogPosition| {
+        let places = covers.at.saturating_sub(start);
+        is_worth_a_pass(Backlog { places, versions: cx.replica.chunks().root().count(), step_entries })
+    };
+    // A stream has one pass. A second one would repeat the first, whose dots the puller has not yet marked as seen.
+    if let Some(mark) =
+        puller.mark.as_ref().filter(|mark| mark.serves(pull.selection) && log.is_valid(mark.covers))
+    {
+        return Ok(is_large(mark.covers).then(|| mark.clone()));
+    }
+    let covers = match pull.selection {
+        Selection::Rest { until, .. } => until,
+        Selection::All | Selection::Recent { .. } => log.position(log.end()),
+    };
+    // Over a far link, it matters more that any other peer can continue the stream.
+    let may_begin =
+        cx.out.level.has(Feature::KeyMarks) && !cx.out.links.is_far(puller.id) && pull.selection != SKIMMED;
+    if !(may_begin && log.is_valid(covers) && is_large(covers)) {
+        return Ok(None);
+    }
+    // The places may be those of a few hot keys, or of versions that pushes have brought.
+    let sample = step_entries.min(PAGE);
+    let entries = rows::log_entries(&cx.store, start, sample)?;
+    let lacked = entries.iter().filter(|entry| !puller.known.contains(entry.dot)).count();
+    let mark =
+        KeyMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
+    Ok((lacked * 2 > sample).then_some(mark))
 }
 
-impl KeyPass {
-    /// `None` unless the pull is for the first copy of a large store.
-    pub fn begin(replica: &Replica, pull: &Pull, known: &DotSet) -> Option<KeyPass> {
-        let (log, versions) = (replica.log(), replica.chunks().root().count());
-        let is_first_copy = versions >= STEPS_MIN * replica.bounds().step_entries as u64
-            && known.retired().below == 0
-            && known.count() < versions / KNOWN_SHARE;
-        let covers = match pull.selection {
-            Selection::Rest { until, .. } => until,
-            Selection::All | Selection::Recent { .. } => log.position(log.end()),
-        };
-        (is_first_copy && log.is_valid(covers)).then_some(KeyPass { covers, last: None })
-    }
+/// The part of a log that a puller has not read.
+#[derive(Clone, Copy, Debug)]
+struct Backlog {
+    places: u64,
+    /// The size of the whole store.
+    versions: u64,
+    step_entries: usize,
+}
 
-    pub fn step(
-        &mut self,
-        store: &impl Read,
-        pull: &Pull,
-        known: &DotSet,
-        versions_max: usize,
-    ) -> Result<StepContent, StorageError> {
-        let mut step = KeyStep {
-            content: StepContent::default(),
-            pull,
-            known,
-            versions_left: versions_max,
-            bytes_read: 0,
-        };
-        let after = self.last.take();
-        if let Some((key, dot)) = &after {
-            self.last = step.add_stored(store, key, Some(*dot))?.map(|last| (key.clone(), last));
-        }
-        let from = after.as_ref().map_or(Bound::Unbounded, |(key, _)| Bound::Excluded(key.as_bytes()));
-        let mut walk = RecordWalk::new(store, (from, Bound::Unbounded), false, RecordNeed::ALL, 2);
-        while self.last.is_none() {
-            let Some((key, record)) = walk.next_record()? else {
-                return Ok(StepContent { is_end: true, ..step.content });
-            };
-            self.last = step.add_record(store, &key, record)?.map(|last| (key, last));
-        }
-        Ok(step.content)
-    }
+/// A pass reads the whole store, so the backlog must be a large part of it.
+fn is_worth_a_pass(Backlog { places, versions, step_entries }: Backlog) -> bool {
+    places >= STEPS_MIN * step_entries as u64 && places >= versions / VERSIONS_PER_PLACE
+}
+
+/// Reads the next step of a pass, and advances its mark.
+pub(super) fn step(
+    store: &impl Read,
+    mark: &mut KeyMark,
+    puller: &Puller<'_>,
+    pull: &Pull,
+    versions_max: usize,
+) -> Result<StepContent, StorageError> {
+    let mut step = KeyStep {
+        content: StepContent::default(),
+        pull,
+        puller,
+        versions_left: versions_max,
+        bytes_read: 0,
+        has_left_out: false,
+    };
+    mark.reached = match &mark.reached {
+        KeysReached::Start => step.add_keys(store, Bound::Unbounded)?,
+        KeysReached::Version(key, dot) => match step.add_stored(store, key, Some(*dot))? {
+            Some(last) => KeysReached::Version(key.clone(), last),
+            None => step.add_keys(store, Bound::Excluded(key.as_bytes()))?,
+        },
+        KeysReached::End => KeysReached::End,
+    };
+    mark.has_left_out |= step.has_left_out;
+    Ok(step.content)
 }
 
 /// A step while it is read.
 struct KeyStep<'a> {
     content: StepContent,
     pull: &'a Pull,
-    known: &'a DotSet,
+    puller: &'a Puller<'a>,
     versions_left: usize,
     bytes_read: usize,
+    has_left_out: bool,
+}
+
+/// What a pass does with a version.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum VersionFate {
+    Sent,
+    /// The puller has it.
+    Needless,
+    /// A later pass sends it.
+    LeftOut,
 }
 
 impl KeyStep<'_> {
+    fn add_keys(&mut self, store: &impl Read, from: Bound<&[u8]>) -> Result<KeysReached, StorageError> {
+        let mut walk = RecordWalk::new(store, (from, Bound::Unbounded), false, RecordNeed::HEADS, 16);
+        while let Some((key, mut record)) = walk.next_record()? {
+            if walk.is_apart
+                && record.versions().iter().any(|head| self.fate(&key, head) == VersionFate::Sent)
+            {
+                record = rows::record(store, &key)?;
+            }
+            if let Some(last) = self.add_record(store, &key, record)? {
+                return Ok(KeysReached::Version(key, last));
+            }
+        }
+        Ok(KeysReached::End)
+    }
+
     /// Adds the versions of a key that a walk has found. Returns the dot of the last one if the step is full.
     fn add_record(
         &mut self,
@@ -84,7 +141,7 @@ impl KeyStep<'_> {
         record: Record,
     ) -> Result<Option<Dot>, StorageError> {
         self.content.corrupt.extend((!record.is_sound()).then(|| key.clone()));
-        self.content.add_ahead(key, record.versions(), |dot| !self.known.contains(dot));
+        self.content.add_ahead(key, record.versions(), |dot| !self.puller.known.contains(dot));
         if record.versions().len() > 1 && rows::has_shelf(store, key)? {
             return self.add_stored(store, key, None);
         }
@@ -118,17 +175,29 @@ impl KeyStep<'_> {
     }
 
     fn add(&mut self, key: &Key, version: Version) {
-        let is_wanted = match self.pull.selection {
-            Selection::All => true,
-            Selection::Recent { since } => version.stamp.millis >= since,
-            Selection::Rest { since, .. } => version.stamp.millis < since,
-        };
         self.versions_left = self.versions_left.saturating_sub(1);
         self.bytes_read += version.size();
-        if is_wanted && !self.known.contains(version.dot) && !self.content.ahead.contains(&version.dot) {
-            let entry = Entry { key: key.clone(), version };
-            self.content.bytes += size(&entry);
-            self.content.entries.push(entry);
+        match self.fate(key, &version) {
+            VersionFate::Sent => {
+                let entry = Entry { key: key.clone(), version };
+                self.content.bytes += size(&entry);
+                self.content.entries.push(entry);
+            }
+            VersionFate::LeftOut => self.has_left_out = true,
+            VersionFate::Needless => {}
+        }
+    }
+
+    fn fate(&self, key: &Key, version: &Version) -> VersionFate {
+        if self.puller.known.contains(version.dot) || self.content.ahead.contains(&version.dot) {
+            return VersionFate::Needless;
+        }
+        match self.pull.selection {
+            // Its workers could take an item before the rest of its job.
+            Selection::All if !self.puller.is_copying && is_item_row(key) => VersionFate::LeftOut,
+            Selection::Recent { since } if version.stamp.millis < since => VersionFate::LeftOut,
+            Selection::Rest { since, .. } if version.stamp.millis >= since => VersionFate::Needless,
+            _ => VersionFate::Sent,
         }
     }
 

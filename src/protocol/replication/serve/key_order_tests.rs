@@ -13,15 +13,17 @@ fn copy(disk: &Tables) -> (StepContent, usize) {
     let known = DotSet::default();
     let seen = DotDigest::Whole(known.clone());
     let pull = Pull { request: 7, seen, position: None, selection: Selection::All, credit: 256 << 10 };
-    let mut pass = KeyPass { covers: LogPosition { boot: 1, at: 0, end: 0 }, last: None };
+    let covers = LogPosition::default();
+    let mut mark =
+        KeyMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
+    let puller = Puller { id: &NodeId::new("b").unwrap(), known: &known, mark: None, is_copying: true };
     count_bytes(disk, |disk| {
         let disk = PartitionReader::new(disk, crate::model::PartitionId::UNPLACED);
         let mut all = StepContent::default();
-        while !all.is_end {
-            let step = pass.step(&disk, &pull, &known, 1000).unwrap();
+        while mark.reached != KeysReached::End {
+            let step = step(&disk, &mut mark, &puller, &pull, 1000).unwrap();
             all.entries.extend(step.entries);
             all.corrupt.extend(step.corrupt);
-            all.is_end = step.is_end;
         }
         all
     })
@@ -41,4 +43,17 @@ fn a_first_copy_reads_the_old_edits_of_a_history_once_and_notices_a_missing_one(
 
     disk.rows_mut(Table::Versions).remove(&[key.as_bytes(), &rows::encode_dot(whole[20].dot)].concat());
     assert_eq!(copy(&disk).0.corrupt, [key]);
+}
+
+#[test]
+fn a_backlog_gets_a_pass_if_it_fills_two_steps_and_is_a_tenth_of_the_store() {
+    for (places, versions, is_worth) in
+        [(200, 200, true), (199, 199, false), (300, 3000, true), (300, 3010, false)]
+    {
+        assert_eq!(
+            is_worth_a_pass(Backlog { places, versions, step_entries: 100 }),
+            is_worth,
+            "{places} of {versions}"
+        );
+    }
 }
