@@ -12,7 +12,7 @@ use super::shared::RedisShared;
 use crate::model::Key;
 use crate::model::collection::CollectionKind;
 use crate::model::key_space::{self, OTHER_DATABASES};
-use crate::store::{Cause, KeyHead, KeyRow, KeySpan, ReplyRoom, StoreError, Visit};
+use crate::store::{Cause, KeyHead, KeyRow, KeySpan, ReplyRoom, ScanFronts, StoreError, Visit};
 
 /// Maximum number of keys in the reply to `KEYS`.
 const KEYS_MAX: usize = 100_000;
@@ -41,6 +41,8 @@ struct ListedKeys {
     keys: Vec<Key>,
     /// The keys of the database, also those that do not match.
     seen: usize,
+    /// Set after a step of `SCAN` over partitions.
+    fronts: Option<ScanFronts>,
 }
 
 /// Runs a command of this file in a transaction.
@@ -148,8 +150,10 @@ impl DatabaseListing {
                     .map_or(RedisReply::Null, name));
             }
             ("scan", _) => {
-                let page = store.scan_page(self.span(), false, ListedKeys::default(), visit).await?;
-                (page.found, page.next.map(|(_, following)| following))
+                let fronts = shared.scans.lock().take_fronts(self.cursor.0);
+                let (page, fronts) =
+                    store.scan_step(self.span(), fronts, ListedKeys::default(), visit).await?;
+                (ListedKeys { fronts, ..page.found }, page.next.map(|(_, following)| following))
             }
             _ => (store.scan_all(self.span(), ListedKeys::default(), visit).await?, None),
         };
@@ -201,6 +205,9 @@ impl DatabaseListing {
             "keys" => names(found.keys),
             "scan" => {
                 let cursor = next.map_or(0, |next| shared.scans.lock().add(next, self.cursor.0));
+                if let Some(fronts) = found.fronts.filter(|_| cursor != 0) {
+                    shared.scans.lock().keep_fronts(cursor, fronts);
+                }
                 RedisReply::Array(vec![text(cursor.to_string()), names(found.keys)])
             }
             "dbsize" => count(found.seen),

@@ -3,14 +3,18 @@
 use std::collections::BTreeMap;
 
 use crate::model::Key;
+use crate::store::ScanFronts;
 
 /// Maximum number of cursors that the node remembers. Beyond it, the oldest ones become invalid.
 pub const CURSORS_MAX: usize = 8192;
+/// Maximum number of cursors with fronts, each of up to 160 KiB. A step from an older one looks into every partition.
+const FRONTS_MAX: usize = 32;
 
 /// The cursors of scans in key order.
 pub struct ScanCursors {
     last: u64,
     keys: BTreeMap<u64, ScannedKey>,
+    fronts: BTreeMap<u64, ScanFronts>,
 }
 
 /// The key that follows a step.
@@ -24,7 +28,7 @@ impl ScanCursors {
     /// No cursors. The first number is random, because clients may still have cursors of an earlier process. JavaScript can
     /// represent all numbers exactly.
     pub fn new(random: u32) -> ScanCursors {
-        ScanCursors { last: u64::from(random) << 20, keys: BTreeMap::new() }
+        ScanCursors { last: u64::from(random) << 20, keys: BTreeMap::new(), fronts: BTreeMap::new() }
     }
 
     /// The key at which a scan continues. `None` for an unknown cursor. The cursor stays valid, so that a client can
@@ -44,5 +48,18 @@ impl ScanCursors {
             self.keys.pop_first();
         }
         self.last
+    }
+
+    /// Keeps the fronts of the step that has ended with this cursor.
+    pub fn keep_fronts(&mut self, cursor: u64, fronts: ScanFronts) {
+        self.fronts.insert(cursor, fronts);
+        if self.fronts.len() > FRONTS_MAX {
+            self.fronts.pop_first();
+        }
+    }
+
+    /// The fronts for the step from this cursor. A repeated step gets none.
+    pub fn take_fronts(&mut self, cursor: u64) -> ScanFronts {
+        self.fronts.remove(&cursor).unwrap_or_default()
     }
 }

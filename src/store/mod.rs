@@ -114,7 +114,7 @@ pub(crate) use remote_call::{Holder, RemoteError};
 pub(crate) use reply_room::ReplyRoom;
 pub(crate) use requests::{ATTEMPTS_MAX, BYTES_TYPE, contended, delete, put, written};
 pub(crate) use row::{KeyRow, LatestState};
-pub(crate) use scan::{ScannedPage, Visit};
+pub(crate) use scan::{ScanFronts, ScannedPage, Visit};
 pub use span::prefix_range;
 pub(crate) use span::{KeySpan, group_of};
 pub use state::{Store, StoreParts};

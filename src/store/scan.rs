@@ -2,6 +2,7 @@
 //! commands of Redis and Consul differ only in what they do with each row.
 
 use std::collections::BTreeMap;
+use std::ops::Bound;
 use std::time::Duration;
 
 use super::disk;
@@ -12,7 +13,7 @@ use super::state::{ScanPermit, Store};
 use crate::model::{
     Instant, Key, KeyRecord, PartitionId, Policies, RecordQuery, Reply, Request, UnservedPartition, Version,
 };
-use crate::storage::rows::merged_walk::{self, MergedWalk};
+use crate::storage::rows::merged_walk::{self, MergedWalk, PartitionFront};
 use crate::storage::{Read, StorageError, rows};
 
 /// A page ends after this many rows, including deleted and expired ones.
@@ -63,6 +64,15 @@ pub(crate) struct ScannedPage<T> {
     pub unserved: Vec<UnservedPartition>,
 }
 
+/// The places at which a step of a scan has left each partition. The default knows none.
+#[derive(Default)]
+pub(crate) struct ScanFronts {
+    partitions: Vec<PartitionId>,
+    /// The end of the span. No front tells about the keys after it.
+    end: Option<Bound<Vec<u8>>>,
+    fronts: Vec<PartitionFront>,
+}
+
 /// A scan in progress.
 pub(super) struct Walk<T, F> {
     span: KeySpan,
@@ -76,6 +86,8 @@ pub(super) struct Walk<T, F> {
     /// Whether the last row was of no use, because its group is left out.
     is_in_group: bool,
     unserved: BTreeMap<PartitionId, UnservedPartition>,
+    /// `None` if each page has to look into all partitions.
+    fronts: Option<ScanFronts>,
 }
 
 impl Store {
@@ -90,6 +102,22 @@ impl Store {
     ) -> Result<ScannedPage<T>, StoreError> {
         let permit = self.scan_permit().await;
         Ok(self.walk(Walk::new(span, found, visit), is_partial, &permit).await?.into_page())
+    }
+
+    /// Like [`Store::scan_page`] for an ascending span, and reads only the partitions whose keys are next. `fronts` comes from the step
+    /// that ended at the start of the span. The page may lack keys that were added after the first step.
+    pub(crate) async fn scan_step<T: Send + 'static>(
+        &self,
+        span: KeySpan,
+        fronts: ScanFronts,
+        found: T,
+        visit: impl RowVisitor<T>,
+    ) -> Result<(ScannedPage<T>, Option<ScanFronts>), StoreError> {
+        let permit = self.scan_permit().await;
+        let walk = Walk { fronts: self.is_partitioned().then_some(fronts), ..Walk::new(span, found, visit) };
+        let mut walk = self.walk(walk, false, &permit).await?;
+        let fronts = walk.fronts.take();
+        Ok((walk.into_page(), fronts))
     }
 
     /// Like [`Store::scan_page`], and lets `format` turn the page into an answer on a blocking thread. The scan keeps its
@@ -246,6 +274,7 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
             is_full: false,
             is_in_group: false,
             unserved,
+            fronts: None,
         }
     }
 
@@ -265,7 +294,14 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
         let replicas = merged_walk::replicas(disk, partitions);
         let rest = self.rest();
         let query = rest.merged_query(millis, self.span.expected_rows());
-        let mut rows = MergedWalk::new(&replicas, query, |at| partitions[at] == PartitionId::UNPLACED)?;
+        let may_be_damaged = |at: usize| partitions[at] == PartitionId::UNPLACED;
+        let end = self.fronts.as_ref().map(|_| query.range.1.map(Vec::from));
+        let mut rows = match self.fronts.take() {
+            Some(known) if known.partitions == partitions && known.end == end => {
+                MergedWalk::resume(&replicas, query, may_be_damaged, known.fronts)
+            }
+            _ => MergedWalk::new(&replicas, query, may_be_damaged)?,
+        };
         while self.following.is_none() {
             let Some((key, mut record, replica)) = rows.next_record()? else { break };
             if self.last.as_ref().is_some_and(|last| last.covers(key.as_bytes())) {
@@ -285,6 +321,10 @@ impl<T, F: RowVisitor<T>> Walk<T, F> {
             }
             self.take(row)?;
             self.is_full |= self.rows.is_multiple_of(ROWS_PER_LOOK) && !has_time();
+        }
+        if end.is_some() {
+            self.fronts =
+                Some(ScanFronts { partitions: partitions.to_vec(), end, fronts: rows.into_fronts() });
         }
         Ok(())
     }

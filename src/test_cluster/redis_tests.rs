@@ -352,3 +352,52 @@ fn a_count_of_keys_that_has_failed_is_not_shown_as_zero() {
     let all = ask(&cluster, 0, "INFO");
     assert!(all.contains("# Server") && !all.contains("# Keyspace"), "{all}");
 }
+
+#[test]
+fn a_scan_of_partitions_returns_each_lasting_key_once_and_in_order_while_keys_change() {
+    let cluster = TestCluster::new(1, 1, &config(&[("placement", "k=16x1")]));
+    let mut client = RedisService::new(cluster.store(0).clone(), 1).connect();
+    let mut ask = |lines: &str| cluster.run(ask_session(&mut client, lines));
+    let lasting = Vec::from_iter((0..60).map(|number| format!("{}{number:02}", ["a", "k", "k"][number % 3])));
+    for (number, key) in lasting.iter().enumerate() {
+        ask(&format!("{} {key} 1 | SET {key}-gone 1", ["SET", "LPUSH"][number % 2]));
+    }
+    ask("SELECT 1 | SET other 1 | SELECT 0");
+    let mut found = Vec::new();
+    let mut cursor = "0".to_owned();
+
+    for step in 0.. {
+        let reply = ask(&format!("SCAN {cursor} COUNT 5"));
+        let words = Vec::from_iter(reply.split(' ').map(str::to_owned));
+        found.extend(words.iter().skip(5).step_by(2).cloned());
+        cursor = words[2].clone();
+        if cursor == "0" {
+            break;
+        }
+        for (number, key) in lasting.iter().enumerate().filter(|(number, _)| number % 4 == step % 4) {
+            ask(&format!("DEL {key}-gone | SET {key}-new 1"));
+            if number % 2 == 1 {
+                // The only row of the list moves to an earlier key.
+                ask(&format!("LPUSH {key} 1 | RPOP {key}"));
+            }
+        }
+    }
+
+    assert!(found.is_sorted_by(|one, other| one < other), "{found:?}");
+    assert!(lasting.iter().all(|key| found.contains(key)), "{found:?}");
+    assert!(!found.iter().any(|key| key.starts_with('k') && key.ends_with("gone")), "{found:?}");
+}
+
+#[test]
+fn a_scan_of_partitions_may_repeat_a_step_or_widen_its_pattern() {
+    let cluster = TestCluster::new(1, 1, &config(&[("placement", "=8x1")]));
+    let mut client = RedisService::new(cluster.store(0).clone(), 1).connect();
+    let mut ask = |lines: &str| cluster.run(ask_session(&mut client, lines));
+    ask("MSET a1 1 a2 1 b1 1 b2 1 b3 1 b4 1 b5 1");
+    let first = ask("SCAN 0 MATCH a* COUNT 1");
+    let next = format!("SCAN {}", first.split(' ').nth(2).unwrap());
+
+    for _ in 0..2 {
+        assert_eq!(ask(&next), "*2 $1 0 *6 $2 a2 $2 b1 $2 b2 $2 b3 $2 b4 $2 b5");
+    }
+}

@@ -2,18 +2,24 @@
 //!
 //! Each partition keeps the rows that it has read until their turn comes, and only then are they decoded. A walk therefore reads
 //! a row once, and holds the large values of one key at a time.
+//!
+//! A walk can begin with the [fronts](PartitionFront) of the one before it. It then reads only the partitions whose turn comes.
 
 use std::cmp::Reverse;
 use std::collections::BinaryHeap;
+use std::ops::Bound;
 
 use super::walk::{RecordNeed, RecordWalk};
 use super::{Record, quarantine};
+use crate::model::collection::owner_of;
 use crate::model::{Key, PartitionId};
 use crate::storage::partition::PartitionReader;
 use crate::storage::{Range, Read, StorageError};
 
 /// The first page of a partition has at most this many rows.
 const FIRST_ROWS_MAX: usize = 16;
+/// A front keeps at most this many bytes of a key.
+const FRONT_BYTES_MAX: usize = 128;
 
 type Replica<'a> = PartitionReader<'a, dyn Read + 'a>;
 type FoundRecord = Result<(Key, Record), StorageError>;
@@ -28,11 +34,14 @@ pub(crate) struct MergedQuery<'a> {
     pub expected: usize,
 }
 
+/// A lower bound for the keys that an ascending walk has left in a partition; `None` if it has left none.
+pub(crate) type PartitionFront = Option<Vec<u8>>;
+
 pub(crate) struct MergedWalk<'a> {
     replicas: &'a [Replica<'a>],
     /// One for each replica.
     sources: Vec<ReplicaRecords<'a>>,
-    reverse: bool,
+    query: MergedQuery<'a>,
     /// The sources with further records, except `current`.
     waiting: BinaryHeap<(Urgency, usize)>,
     /// The source of the last record.
@@ -47,6 +56,10 @@ enum Urgency {
 }
 
 enum ReplicaRecords<'a> {
+    /// A partition whose front the walk has not reached.
+    Unread {
+        may_be_damaged: bool,
+    },
     Sound(RecordWalk<'a, Replica<'a>>),
     /// A partition with keys in quarantine, and the record that was read ahead.
     Damaged(Box<dyn Iterator<Item = FoundRecord> + 'a>, Option<(Key, Record)>),
@@ -62,13 +75,13 @@ impl<'a> MergedWalk<'a> {
     /// have such keys, by their index.
     pub fn new(
         replicas: &'a [Replica<'a>],
-        query: MergedQuery<'_>,
+        query: MergedQuery<'a>,
         may_be_damaged: impl Fn(usize) -> bool,
     ) -> Result<MergedWalk<'a>, StorageError> {
         let mut walk = MergedWalk {
             replicas,
             sources: Vec::with_capacity(replicas.len()),
-            reverse: query.reverse,
+            query,
             waiting: BinaryHeap::with_capacity(replicas.len()),
             current: None,
         };
@@ -81,11 +94,45 @@ impl<'a> MergedWalk<'a> {
         Ok(walk)
     }
 
+    /// Continues an ascending walk with the same end and the same replicas, from its [fronts](MergedWalk::into_fronts). It may leave
+    /// out keys that were added since.
+    pub fn resume(
+        replicas: &'a [Replica<'a>],
+        query: MergedQuery<'a>,
+        may_be_damaged: impl Fn(usize) -> bool,
+        fronts: Vec<PartitionFront>,
+    ) -> MergedWalk<'a> {
+        assert!(!query.reverse && fronts.len() == replicas.len(), "the fronts belong to another walk");
+        let unread = |at| ReplicaRecords::Unread { may_be_damaged: may_be_damaged(at) };
+        let mut waiting = Vec::with_capacity(fronts.len());
+        for (at, front) in fronts.into_iter().enumerate() {
+            waiting.extend(front.map(|key| (Urgency::Ascending(Reverse(key)), at)));
+        }
+        let sources = (0..replicas.len()).map(unread).collect();
+        MergedWalk { replicas, sources, query, waiting: waiting.into(), current: None }
+    }
+
+    /// The front of each replica. The last record counts as not taken.
+    pub fn into_fronts(self) -> Vec<PartitionFront> {
+        let mut fronts = vec![None; self.replicas.len()];
+        for (urgency, at) in self.waiting {
+            let mut key = urgency.into_lower_bound();
+            // A collection lasts while its rows come and go, so its front is its own key.
+            key.truncate(owner_of(&key).len());
+            fronts[at] =
+                Some(if key.len() > FRONT_BYTES_MAX { key[..FRONT_BYTES_MAX].to_vec() } else { key });
+        }
+        if let Some(at) = self.current {
+            fronts[at] = Some(Vec::new());
+        }
+        fronts
+    }
+
     /// The next record, and the replica that holds it.
     pub fn next_record(&mut self) -> Result<Option<(Key, Record, &'a Replica<'a>)>, StorageError> {
-        if self.sources.len() > 1 {
+        if self.sources.len() > 1 || self.current.is_none() {
             self.enqueue_current()?;
-            self.current = self.waiting.pop().map(|(_, at)| at);
+            self.advance()?;
         }
         let Some(at) = self.current else { return Ok(None) };
         Ok(self.sources[at].next_record()?.map(|(key, record)| (key, record, &self.replicas[at])))
@@ -96,6 +143,24 @@ impl<'a> MergedWalk<'a> {
         if let Some(at) = self.current {
             self.sources[at] =
                 self.open(at, query, matches!(self.sources[at], ReplicaRecords::Damaged(..)))?;
+        }
+        Ok(())
+    }
+
+    /// Makes the source with the next record the current one. Opens the partitions whose fronts come before that record.
+    fn advance(&mut self) -> Result<(), StorageError> {
+        while let Some((urgency, at)) = self.waiting.pop() {
+            self.current = Some(at);
+            let ReplicaRecords::Unread { may_be_damaged } = self.sources[at] else { break };
+            // A key that was added before the front would come out of order.
+            let front = urgency.into_lower_bound();
+            let from = match self.query.range.0 {
+                Bound::Included(key) | Bound::Excluded(key) if *key >= *front => self.query.range.0,
+                _ => Bound::Included(front.as_slice()),
+            };
+            let query = MergedQuery { range: (from, self.query.range.1), ..self.query };
+            self.sources[at] = self.open(at, query, may_be_damaged)?;
+            self.enqueue_current()?;
         }
         Ok(())
     }
@@ -125,16 +190,26 @@ impl<'a> MergedWalk<'a> {
             && let Some(key) = self.sources[at].next_key()?.map(Vec::from)
         {
             let urgency =
-                if self.reverse { Urgency::Descending(key) } else { Urgency::Ascending(Reverse(key)) };
+                if self.query.reverse { Urgency::Descending(key) } else { Urgency::Ascending(Reverse(key)) };
             self.waiting.push((urgency, at));
         }
         Ok(())
     }
 }
 
+impl Urgency {
+    fn into_lower_bound(self) -> Vec<u8> {
+        match self {
+            Urgency::Ascending(Reverse(key)) => key,
+            Urgency::Descending(_) => Vec::new(),
+        }
+    }
+}
+
 impl ReplicaRecords<'_> {
     fn next_key(&mut self) -> Result<Option<&[u8]>, StorageError> {
         match self {
+            ReplicaRecords::Unread { .. } => unreachable!("a source is opened before its turn"),
             ReplicaRecords::Sound(walk) => walk.next_key(),
             ReplicaRecords::Damaged(records, ahead) => {
                 if ahead.is_none() {
@@ -147,6 +222,7 @@ impl ReplicaRecords<'_> {
 
     fn next_record(&mut self) -> Result<Option<(Key, Record)>, StorageError> {
         match self {
+            ReplicaRecords::Unread { .. } => unreachable!("a source is opened before its turn"),
             ReplicaRecords::Sound(walk) => walk.next_record(),
             ReplicaRecords::Damaged(records, ahead) => {
                 ahead.take().map(Ok).or_else(|| records.next()).transpose()
