@@ -160,16 +160,20 @@ impl<'a> CommandArguments<'a> {
 
 /// A 64-bit number as Redis writes it: without a plus sign or leading zeros.
 pub(super) fn number(bytes: &[u8]) -> Result<i64, ReplyError> {
+    integer(bytes).ok_or_else(|| "ERR value is not an integer or out of range".into())
+}
+
+/// Like [`number`], but allocates no error.
+#[inline]
+pub(super) fn integer(bytes: &[u8]) -> Option<i64> {
     // Most lengths in a request are this short.
     match *bytes {
-        [ones @ b'0'..=b'9'] => return Ok((ones - b'0').into()),
-        [tens @ b'1'..=b'9', ones @ b'0'..=b'9'] => return Ok(((tens - b'0') * 10 + (ones - b'0')).into()),
+        [ones @ b'0'..=b'9'] => return Some((ones - b'0').into()),
+        [tens @ b'1'..=b'9', ones @ b'0'..=b'9'] => return Some(((tens - b'0') * 10 + (ones - b'0')).into()),
         _ => {}
     }
     let is_plain = matches!(bytes, [b'1'..=b'9', ..] | [b'-', b'1'..=b'9', ..]);
-    let text = std::str::from_utf8(bytes).ok().filter(|_| is_plain);
-    text.and_then(|text| text.parse().ok())
-        .ok_or_else(|| "ERR value is not an integer or out of range".into())
+    if is_plain { std::str::from_utf8(bytes).ok()?.parse().ok() } else { None }
 }
 
 /// A score or a weight. Digits that round to infinity or to 0 are none.

@@ -565,6 +565,18 @@ fn decode_single(key: &Key, mut bytes: Bytes) -> Option<Version> {
     if is_sound { decode_version(bytes) } else { None }
 }
 
+/// The timestamp and the start of the value, if this is the sound record of a *bare* value: one version without a media type, a
+/// deadline or causal metadata. Most elements of collections are such.
+fn decode_bare(key: &[u8], record: &[u8]) -> Option<(u64, usize)> {
+    let mut at = Cursor { bytes: record, at: 0 };
+    let format = at.u8()?;
+    let sum = at.u64()?;
+    let flags = at.u8()?;
+    let millis = at.u64()?;
+    let is_bare = format == FORMAT_ONE_VERSION && flags == 0 && record.get(VOTES_END) == Some(&0);
+    (is_bare && sum == checksum_of(key, format, &record[HEAD_BYTES..])).then_some((millis, VOTES_END + 1))
+}
+
 pub(super) fn decode_version(mut bytes: Bytes) -> Option<Version> {
     let mut at = Cursor { bytes: &bytes, at: 0 };
     // Unknown flags are an error, because their meaning is not defined yet.

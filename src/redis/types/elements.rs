@@ -6,7 +6,7 @@ use bytes::Bytes;
 
 use crate::model::Key;
 use crate::model::collection::CollectionKind;
-use crate::redis::arguments::number;
+use crate::redis::arguments::integer;
 use crate::redis::call::CommandCall;
 use crate::redis::number::number_text;
 use crate::redis::packed::{ListShape, PackedList, WORD_BYTES};
@@ -129,7 +129,7 @@ pub(super) fn store(
 
 /// Orders the members of a set: integers by number, then the others by name.
 pub(super) fn member_order(name: &Bytes) -> Result<i64, Bytes> {
-    number(name).map_err(|_| name.clone())
+    integer(name).ok_or_else(|| name.clone())
 }
 
 /// Sorts elements for a reply.

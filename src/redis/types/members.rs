@@ -2,7 +2,7 @@
 
 use super::elements::{GatheredBytes, bulk_or_null, score_reply, sort_elements};
 use crate::model::collection::CollectionKind::{Hash, SortedSet};
-use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, number};
+use crate::redis::arguments::{CommandArguments, SYNTAX_ERROR, integer};
 use crate::redis::call::CommandCall;
 use crate::redis::glob::Glob;
 use crate::redis::number::number_text;
@@ -71,7 +71,7 @@ pub(in crate::redis) fn all(
     fits?;
     list.sort_by_name();
     if shape == ListShape::Members {
-        list.sort_by(|name| number(name).map_err(drop));
+        list.sort_by(|name| integer(name).ok_or(()));
     }
     Ok(list.into())
 }

@@ -4,10 +4,10 @@
 
 use std::ops::{Bound, RangeBounds};
 
-use bytes::Bytes;
+use bytes::{Buf, Bytes};
 
 use super::outlook::RowLife;
-use super::{Record, apart, chunks_in, damaged, quarantine, shelf};
+use super::{Record, apart, chunks_in, damaged, decode_bare, quarantine, shelf};
 use crate::model::{Key, Version};
 use crate::storage::{Range, RawRow, Read, StorageError, Table};
 
@@ -149,6 +149,23 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
         };
         self.dead += if record.versions().iter().any(is_live) { -1 } else { 1 };
         Ok(Some((key, record)))
+    }
+
+    /// Takes the next key and its value, if that is [bare](decode_bare) and was written at `since` or later. It builds no version, and
+    /// folds no collection. After `None`, [`RecordWalk::next_record`] reads the same row.
+    pub fn next_bare(&mut self, since: u64) -> Result<Option<(Vec<u8>, Bytes)>, StorageError> {
+        self.next_key()?;
+        let bare = self.page.as_slice().first().and_then(|(key, record)| decode_bare(key, record));
+        let Some((_, start)) = bare.filter(|(millis, _)| *millis >= since) else { return Ok(None) };
+        let (key, record) = self.page.next().expect("it was just read");
+        self.dead -= 1;
+        self.is_apart = false;
+        if start == record.len() {
+            return Ok(Some((key, Bytes::new())));
+        }
+        let mut value = Bytes::from(record);
+        value.advance(start);
+        Ok(Some((key, value)))
     }
 
     /// Leaves out the other rows of an owner, and returns its head.

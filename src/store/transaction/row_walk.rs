@@ -3,12 +3,13 @@
 use std::ops::Bound;
 
 use super::elements::{Collection, ENTRY_BYTES};
+use super::owners::OpenCollection;
 use super::ranges::ElementRange;
 use crate::collections::{Element, ElementOrder, SectionId, borrowed, span_of};
 use crate::model::Key;
 use crate::model::collection::{CollectionKind, NAME_BYTES_MAX};
-use crate::storage::Read;
 use crate::storage::rows::walk::{RecordNeed, RecordWalk};
+use crate::storage::{Read, StorageError};
 use crate::store::error::StoreError;
 
 /// A shorter range is quicker to read by its entries.
@@ -27,6 +28,13 @@ enum WalkEnd {
     Declined,
     /// It has met too many removed rows. This is the last of them.
     Sparse(Key),
+    Corrupt(Key),
+}
+
+/// One row among those of a collection's elements.
+enum ElementRow {
+    Shown(Element),
+    Removed(Key),
     Corrupt(Key),
 }
 
@@ -151,17 +159,19 @@ impl Collection<'_, '_> {
         let (open, mut bytes, mut credit) = (self.open(), 0, REMOVED_ROWS_MAX + patience);
         let bytes_max = super::READ_BYTES_MAX.saturating_sub(self.transaction.read_bytes);
         let page_rows = if limit <= PAGE_ROWS_MAX { limit as usize } else { 16 };
+        let name_at = self.row(&[]).as_bytes().len();
         let walk = |store: &dyn Read| {
-            for row in RecordWalk::new(store, borrowed(&rows), reverse, RecordNeed::ALL, page_rows) {
-                let (key, record) = row?;
+            let mut rows = RecordWalk::new(store, borrowed(&rows), reverse, RecordNeed::ALL, page_rows);
+            while let Some(row) = next_row(&mut rows, store, open, name_at)? {
                 bytes += ENTRY_BYTES;
-                if !record.is_sound() {
-                    return Ok(WalkEnd::Corrupt(key));
-                }
-                let Some(element) = open.element_in(store, &key, record.versions())? else {
-                    let Some(rest) = credit.checked_sub(1) else { return Ok(WalkEnd::Sparse(key)) };
-                    credit = rest;
-                    continue;
+                let element = match row {
+                    ElementRow::Shown(element) => element,
+                    ElementRow::Corrupt(key) => return Ok(WalkEnd::Corrupt(key)),
+                    ElementRow::Removed(key) if credit == 0 => return Ok(WalkEnd::Sparse(key)),
+                    ElementRow::Removed(_) => {
+                        credit -= 1;
+                        continue;
+                    }
                 };
                 bytes += element.name.len() + element.value.len();
                 (limit, credit) = (limit - 1, credit + 1);
@@ -182,4 +192,26 @@ impl Collection<'_, '_> {
         self.transaction.count_bytes(bytes)?;
         Ok(end)
     }
+}
+
+/// Takes the next row of a walk. The name of its element begins at the byte `name_at` of its key.
+fn next_row<'a>(
+    rows: &mut RecordWalk<'a, dyn Read + 'a>,
+    store: &dyn Read,
+    open: &OpenCollection,
+    name_at: usize,
+) -> Result<Option<ElementRow>, StorageError> {
+    // Only a removal needs more of a bare value than its time.
+    if open.removed.is_empty()
+        && open.removals.count() == 0
+        && let Some((key, value)) = rows.next_bare(open.floor)?
+    {
+        return Ok(Some(ElementRow::Shown(Element::decode(&key[name_at..], value))));
+    }
+    let Some((key, record)) = rows.next_record()? else { return Ok(None) };
+    if !record.is_sound() {
+        return Ok(Some(ElementRow::Corrupt(key)));
+    }
+    let element = open.element_in(store, &key, record.versions())?;
+    Ok(Some(element.map_or(ElementRow::Removed(key), ElementRow::Shown)))
 }
