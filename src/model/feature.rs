@@ -11,6 +11,8 @@ pub(crate) enum Feature {
     ValueVotes,
     /// Each sector of the write-ahead log has a checksum and the number of its turn.
     CheckedSectors,
+    /// The outlook of a chunk sums up its tombstones.
+    TombstoneSums,
     /// Messages have fields for the level, the state of a replica and a damaged row.
     MessageFields,
     /// Writes that depend on a read run at a keeper.
@@ -36,6 +38,7 @@ impl Feature {
             Feature::Successions
             | Feature::ValueVotes
             | Feature::CheckedSectors
+            | Feature::TombstoneSums
             | Feature::MessageFields
             | Feature::KeptConditions
             | Feature::Reservations

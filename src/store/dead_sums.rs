@@ -1,6 +1,7 @@
 //! Sums up the deleted and expired versions below a prefix, for a reader that passes over them.
 //!
-//! The sum of a chunk is kept in memory under the chunk's digest. So only the first reader after a change of that chunk reads its rows.
+//! The outlook of a chunk has the sum of its tombstones. Any other sum is kept in memory under the chunk's digest, so only the first reader
+//! after a change of that chunk reads its rows.
 
 use std::collections::BTreeMap;
 use std::ops::{Bound, Range};
@@ -9,8 +10,11 @@ use std::sync::{Mutex, MutexGuard};
 use xxhash_rust::xxh3::xxh3_128;
 
 use super::span::successor;
-use crate::model::{Dot, PartitionId, Version};
+use crate::model::{Dot, PartitionId, Version, WallTime};
+use crate::protocol::conflict::change::Change;
 use crate::storage::partition::PartitionReader;
+use crate::storage::rows::StoredChunk;
+use crate::storage::rows::outlook::TombstoneSum;
 use crate::storage::rows::walk::{ChunkSpan, RecordNeed, RecordWalk, chunk_spans};
 use crate::storage::{Read, StorageError};
 
@@ -20,7 +24,11 @@ const SUMS_MAX: usize = 16_384;
 /// With fewer chunks that have dead versions, a reader may as well see these.
 const CHUNKS_MIN: usize = 3;
 
-/// Ranks a version that is not live. All readers of a store must use the same.
+/// A rank may wrap the counter of a timestamp above this.
+const RANKED_COUNTER_MAX: u16 = (1 << 12) - 1;
+
+/// Ranks a version that is not live. All readers of a store must use the same. The rank of a tombstone without a deadline follows the
+/// order of timestamps, up to [`RANKED_COUNTER_MAX`].
 pub(super) type DeadRank = fn(&Version) -> u64;
 
 /// Some versions that are not live.
@@ -71,6 +79,10 @@ impl DeadSums {
             let (from, to) = (prefix.max(&span.chunk.start), span.end.iter().chain(&to).min());
             // The sum of a whole chunk serves all prefixes.
             let is_whole = from == span.chunk.start && to == span.end.as_ref();
+            if is_whole && let Some(stored) = DeadVersions::in_outlook(&span.chunk, now, rank) {
+                all.join(stored);
+                continue;
+            }
             let part = if is_whole { 0 } else { xxh3_128(prefix) };
             let id = span.chunk.digest.map(|digest| (digest.live.sum, digest.dead.sum, part));
             let known =
@@ -120,6 +132,17 @@ impl DeadSum {
 }
 
 impl DeadVersions {
+    /// The dead versions of a chunk, if its outlook knows them: none has expired by this time.
+    fn in_outlook(chunk: &StoredChunk, now: u64, rank: DeadRank) -> Option<DeadVersions> {
+        let TombstoneSum { latest, least, greatest } = chunk.outlook.as_ref()?.tombstones?;
+        let may_have_expired = chunk.digest?.earliest.is_some_and(|earliest| earliest.0 <= now);
+        if may_have_expired || latest.counter > RANKED_COUNTER_MAX {
+            return None;
+        }
+        let tombstone = Change::Tombstone.into_version(WallTime(now), latest, greatest, WallTime(0));
+        Some(DeadVersions { greatest_rank: rank(&tombstone), dots: Some((least, greatest)) })
+    }
+
     pub fn join(&mut self, other: DeadVersions) {
         self.greatest_rank = self.greatest_rank.max(other.greatest_rank);
         self.dots = self.dots.into_iter().chain(other.dots).reduce(|a, b| (a.0.min(b.0), a.1.max(b.1)));

@@ -10,8 +10,11 @@ const RANK: DeadRank = |version| version.stamp.millis.max(version.expires_at.map
 
 /// A node with 2000 deleted keys below `t/`, and a few live ones among them.
 fn cluster(rules: &str) -> TestCluster {
-    let cluster =
-        TestCluster::new(1, 1, &Config::from_settings([("node_id", "any"), ("placement", rules)]).unwrap());
+    cluster_with(("placement", rules))
+}
+
+fn cluster_with(setting: (&str, &str)) -> TestCluster {
+    let cluster = TestCluster::new(1, 1, &Config::from_settings([("node_id", "any"), setting]).unwrap());
     let keys = Vec::from_iter((1000..3000).map(|number| format!("t/{number}")));
     let live = "SET t/1500 v | SET t/2000 v EX 60 | SADD t/2500 a b | SREM t/2500 a | SET u v | DEL u";
     let lines = format!("MSET {} v | DEL {} | {live}", keys.join(" v "), keys.join(" "));
@@ -44,8 +47,8 @@ fn a_sum_follows_deletes_and_deadlines_and_reads_only_changed_chunks() {
             };
             store.snapshot(|disk| Ok(count_rows(disk, read))).unwrap()
         };
-        let (mut last, first_rows) = sum();
-        assert!(last == by_scan(&cluster) && first_rows >= 2000, "{rules}");
+        let (mut last, _) = sum();
+        assert_eq!(last, by_scan(&cluster), "{rules}");
         for (change, seconds) in [("DEL t/1500", 0), ("PING", 60)] {
             cluster.run(ask_store(store, change));
             cluster.advance(Duration::from_secs(seconds));
@@ -54,10 +57,25 @@ fn a_sum_follows_deletes_and_deadlines_and_reads_only_changed_chunks() {
                 dead == by_scan(&cluster) && dead.greatest_rank > last.greatest_rank,
                 "{rules}: {change}"
             );
-            assert!(rows < first_rows / 2, "{rules}: {rows} rows after {change}");
+            assert!(rows < 1000, "{rules}: {rows} rows after {change}");
             last = dead;
         }
         assert_eq!(cluster.run(store.dead_versions(b"t/", RANK)).unwrap(), Some(last), "{rules}");
+    }
+}
+
+#[test]
+fn the_first_sum_comes_from_the_outlooks_once_the_cluster_level_allows_them() {
+    for (level, expected) in [("10", 2000..3000), ("11", 0..1000)] {
+        let cluster = cluster_with(("max_cluster_level", level));
+        let store = cluster.store(0);
+        let now = store.millis().unwrap();
+        let read = |disk: &dyn Read| store.0.dead_sums.below(disk, &[PartitionId::UNPLACED], b"t/", now, RANK).unwrap();
+
+        let (sum, rows) = store.snapshot(|disk| Ok(count_rows(disk, read))).unwrap();
+
+        assert_eq!(sum, Some(by_scan(&cluster)), "level {level}");
+        assert!(expected.contains(&rows), "{rows} rows at level {level}");
     }
 }
 

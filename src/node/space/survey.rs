@@ -4,10 +4,10 @@
 use std::time::Duration;
 
 use crate::collections::Timetable;
-use crate::model::{Instant, Key};
+use crate::model::{Feature, Instant, Key};
 use crate::node::Node;
 use crate::node::timers::NodeTimer;
-use crate::storage::rows::outlook::{NEVER, Outlook, RowLife};
+use crate::storage::rows::outlook::{NEVER, Outlook, RowLife, TombstoneSum};
 use crate::storage::{Storage, StorageError};
 
 /// Minimum time between two passes over the chunks. After a longer pass, the node rests as long as it took.
@@ -58,6 +58,7 @@ impl<S: Storage> Node<S> {
             }
             // The scrub takes care of a corrupt record.
             if let Some(mut lives) = self.cx.replica.chunks().lives(&self.cx.store, &start)? {
+                let bytes_before = bytes;
                 let strings = lives.iter_mut().filter(|(key, _)| key.row_part().is_none());
                 let bulky = self.drop_expired(strings, drop_by, &mut bytes)?;
                 if has_elements {
@@ -65,7 +66,11 @@ impl<S: Storage> Node<S> {
                     let next = self.drop_expired(elements, drop_by, &mut bytes)?;
                     self.cx.replica.chunks_mut().set_element_drop(&start, next);
                 }
-                let mut outlook = Outlook::of(&lives, millis);
+                let mut outlook = Outlook::of(&lives, millis, self.cx.replica.chunks().foreseen(&start));
+                // `lives` lacks the markers of the values that were just dropped.
+                if bytes == bytes_before && self.cx.out.level.has(Feature::TombstoneSums) {
+                    outlook.tombstones = TombstoneSum::of(&lives);
+                }
                 (outlook.bulky, rows) = (bulky, rows + lives.len());
                 self.cx.replica.chunks_mut().set_outlook(&start, outlook);
             }

@@ -1,4 +1,5 @@
-//! The outlook of a chunk tells how many of its keys have expired, and names its keys with a value if these are few.
+//! The outlook of a chunk tells how many of its keys have expired, and names its keys with a value if these are few. It may also
+//! [sum up](TombstoneSum) its tombstones.
 //!
 //! It is stored with the chunk's digest, and changes in the same transaction as the rows. It answers for a span of time. Outside
 //! that span, or without an outlook, a reader looks at the rows. So a late survey costs time, but never a right answer.
@@ -6,12 +7,16 @@
 use bytes::Bytes;
 
 use super::cursor::Cursor;
-use crate::model::{Key, Version};
+use super::encode_dot;
+use super::stamp::{decode_stamp, encode_stamp};
+use crate::model::{Dot, Key, Stamp, Version};
 
 /// As a time: never.
 pub(crate) const NEVER: u64 = u64::MAX;
 /// Maximum number of deadlines that an outlook knows in advance.
 const UPCOMING_MAX: usize = 12;
+/// The same for a chunk that is not being written. Each write stores the outlook again, so it shortens the list.
+const CALM_UPCOMING_MAX: usize = u8::MAX as usize;
 /// Maximum number of keys that it names, and their size.
 pub(crate) const SURVIVORS_MAX: usize = 24;
 const SURVIVOR_BYTES_MAX: usize = 1024;
@@ -34,6 +39,25 @@ pub(crate) struct Outlook {
     dead_by: u64,
     /// Whether a row has changed since the survey.
     has_changed: bool,
+    /// `None` if it is not known. From format 12 on.
+    pub tombstones: Option<TombstoneSum>,
+}
+
+/// The bounds of all tombstones of a chunk, apart from the rows of collections.
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+pub(crate) struct TombstoneSum {
+    pub latest: Stamp,
+    pub least: Dot,
+    pub greatest: Dot,
+}
+
+/// The part of one row in a [`TombstoneSum`].
+#[derive(Clone, Copy, PartialEq, Eq, Debug)]
+enum RowTombstone {
+    None,
+    One(TombstoneSum),
+    /// The row has several versions, or a tombstone with a deadline.
+    Unclear,
 }
 
 /// The times of one row.
@@ -44,6 +68,7 @@ pub(crate) struct RowLife {
     /// All deadlines, if there are several versions. Only their policy knows whether the key exists.
     several: Option<Vec<u64>>,
     pub is_bulky: bool,
+    tombstone: RowTombstone,
 }
 
 impl RowLife {
@@ -52,7 +77,19 @@ impl RowLife {
         let ends =
             versions.iter().filter(|it| !it.tombstone).map(|it| it.expires_at.map_or(NEVER, |at| at.0));
         let is_bulky = is_apart || versions.iter().any(|it| it.value.len() >= BULKY_BYTES_MIN);
-        RowLife { end: ends.clone().max(), several: (versions.len() > 1).then(|| ends.collect()), is_bulky }
+        let tombstone = match versions {
+            [] | [Version { tombstone: false, .. }] => RowTombstone::None,
+            [Version { stamp, dot, expires_at: None, .. }] => {
+                RowTombstone::One(TombstoneSum { latest: *stamp, least: *dot, greatest: *dot })
+            }
+            _ => RowTombstone::Unclear,
+        };
+        RowLife {
+            end: ends.clone().max(),
+            several: (versions.len() > 1).then(|| ends.collect()),
+            is_bulky,
+            tombstone,
+        }
     }
 
     /// The time from which no listing names the key.
@@ -61,9 +98,47 @@ impl RowLife {
     }
 }
 
+impl TombstoneSum {
+    /// The sum of all rows of a chunk. `None` without a tombstone, or if a row is unclear.
+    pub fn of(rows: &[(Key, RowLife)]) -> Option<TombstoneSum> {
+        let mut sum = None;
+        for (_, life) in rows.iter().filter(|(key, _)| key.row_part().is_none()) {
+            match life.tombstone {
+                RowTombstone::None => {}
+                RowTombstone::One(one) => sum = Some(one.join(sum.unwrap_or(one))),
+                RowTombstone::Unclear => return None,
+            }
+        }
+        sum
+    }
+
+    /// The sum after the change of a row. Only a survey can take a tombstone out.
+    fn after(self, before: &RowLife, after: &RowLife) -> Option<TombstoneSum> {
+        match (before.tombstone, after.tombstone) {
+            (RowTombstone::None, RowTombstone::None) => Some(self),
+            (RowTombstone::None, RowTombstone::One(new)) => Some(self.join(new)),
+            _ => None,
+        }
+    }
+
+    fn join(self, other: TombstoneSum) -> TombstoneSum {
+        TombstoneSum {
+            latest: self.latest.max(other.latest),
+            least: self.least.min(other.least),
+            greatest: self.greatest.max(other.greatest),
+        }
+    }
+
+    fn decode(at: &mut Cursor<'_>) -> Option<TombstoneSum> {
+        Some(TombstoneSum { latest: decode_stamp(at)?, least: at.dot()?, greatest: at.dot()? })
+    }
+}
+
 impl Outlook {
-    /// Surveys all rows of a chunk.
-    pub fn of(rows: &[(Key, RowLife)], now: u64) -> Outlook {
+    /// Surveys all rows of a chunk. Beyond the usual number of deadlines, it tries to know all up to the time `foreseen`.
+    pub fn of(rows: &[(Key, RowLife)], now: u64, foreseen: u64) -> Outlook {
+        let near = rows.iter().filter(|(_, life)| life.end.is_some_and(|end| now < end && end <= foreseen));
+        let upcoming_max = near.count().clamp(UPCOMING_MAX, CALM_UPCOMING_MAX);
         let deadlines = rows.iter().flat_map(|(_, life)| life.several.iter().flatten().chain(&life.end));
         let since = deadlines.copied().filter(|end| *end <= now).max().unwrap_or(0);
         let listed = rows.iter().filter(|(_, life)| life.unlisted_at() > now).count();
@@ -78,8 +153,9 @@ impl Outlook {
             survivors,
             dead_by,
             has_changed: false,
+            tombstones: None,
         };
-        rows.iter().for_each(|(key, life)| new.add(key, life, now));
+        rows.iter().for_each(|(key, life)| new.add(key, life, now, upcoming_max));
         new
     }
 
@@ -96,6 +172,11 @@ impl Outlook {
             .then(|| self.survivors.iter().filter(move |(_, end)| *end > now).map(|(key, _)| key))
     }
 
+    /// Whether no row has changed since the survey.
+    pub fn is_calm(&self) -> bool {
+        !self.has_changed
+    }
+
     /// Whether a row has changed or expired since the survey.
     pub fn has_news(&self, now: u64) -> bool {
         self.has_changed || self.expired_at(now) != Some(self.expired)
@@ -103,17 +184,23 @@ impl Outlook {
 
     /// Follows the change of a row.
     pub fn change(&mut self, key: &Key, before: &[Version], after: &[Version], now: u64) {
-        match RowLife::of(before, false).end {
+        let before = RowLife::of(before, false);
+        let after = RowLife::of(after, false);
+        match before.end {
             Some(end) if end <= self.since => self.expired = self.expired.saturating_sub(1),
             Some(end) => _ = self.upcoming.binary_search(&end).map(|at| self.upcoming.remove(at)),
             None => {}
         }
         self.survivors.retain(|(other, _)| other != key);
-        self.add(key, &RowLife::of(after, false), now);
+        self.add(key, &after, now, UPCOMING_MAX);
+        self.tombstones = match self.tombstones {
+            Some(sum) if key.row_part().is_none() => sum.after(&before, &after),
+            unchanged => unchanged,
+        };
         self.has_changed = true;
     }
 
-    fn add(&mut self, key: &Key, life: &RowLife, now: u64) {
+    fn add(&mut self, key: &Key, life: &RowLife, now: u64, upcoming_max: usize) {
         match life.end {
             Some(end) if end <= self.since => self.expired += 1,
             Some(end) if end < self.horizon => {
@@ -126,7 +213,7 @@ impl Outlook {
             .iter()
             .flatten()
             .filter(|end| **end > self.since)
-            .chain(self.upcoming.get(UPCOMING_MAX));
+            .chain(self.upcoming.get(upcoming_max));
         self.horizon = unknown.copied().fold(self.horizon, u64::min);
         self.upcoming.truncate(self.upcoming.partition_point(|end| *end < self.horizon));
         self.bulky = self.bulky.min(life.end.filter(|_| life.is_bulky).unwrap_or(NEVER));
@@ -155,7 +242,10 @@ impl Outlook {
         let is_named = |(key, life): &(Key, RowLife)| {
             life.unlisted_at() <= self.dead_by || self.survivors.contains(&(key.clone(), life.unlisted_at()))
         };
-        expired.len() as u64 == self.expired && upcoming == self.upcoming && rows.iter().all(is_named)
+        expired.len() as u64 == self.expired
+            && upcoming == self.upcoming
+            && rows.iter().all(is_named)
+            && (self.tombstones.is_none() || self.tombstones == TombstoneSum::of(rows))
     }
 
     pub(super) fn encode(&self, out: &mut Vec<u8>) {
@@ -171,6 +261,10 @@ impl Outlook {
             out.extend(key.as_bytes());
             out.extend(end.to_be_bytes());
         }
+        if let Some(TombstoneSum { latest, least, greatest }) = self.tombstones {
+            encode_stamp(out, latest);
+            out.extend([least, greatest].map(encode_dot).as_flattened());
+        }
     }
 
     pub(super) fn decode(at: &mut Cursor<'_>) -> Option<Outlook> {
@@ -183,7 +277,18 @@ impl Outlook {
             Key::try_from(Bytes::copy_from_slice(at.take(length)?)).ok().zip(at.u64())
         };
         let survivors = (0..keys).map(survivor).collect::<Option<_>>()?;
-        Some(Outlook { since, expired, upcoming, horizon, bulky, survivors, dead_by, has_changed })
+        let tombstones = if at.is_done() { None } else { Some(TombstoneSum::decode(at)?) };
+        Some(Outlook {
+            since,
+            expired,
+            upcoming,
+            horizon,
+            bulky,
+            survivors,
+            dead_by,
+            has_changed,
+            tombstones,
+        })
     }
 }
 

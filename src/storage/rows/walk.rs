@@ -16,7 +16,7 @@ const PAGE_ROWS_MAX: usize = 128;
 const PAGE_BYTES_MAX: usize = 256 << 10;
 /// The same size for the pages of all walks of one reader.
 const ALL_PAGES_BYTES_MAX: usize = 4 << 20;
-/// Number of chunks that are passed at a time.
+/// Number of chunks that are passed at a time, once one could be.
 const CHUNKS_MAX: usize = 32;
 
 /// The part of the records that a reader needs.
@@ -48,6 +48,8 @@ pub(crate) struct RecordWalk<'a, R: ?Sized> {
     growth: usize,
     /// The dead rows of the last page, less the others.
     dead: isize,
+    /// The number of outlooks that the next pass reads.
+    chunks: usize,
     /// Whether the value of the last record lies apart.
     pub is_apart: bool,
 }
@@ -66,6 +68,7 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             page_bytes_max: PAGE_BYTES_MAX,
             growth: 4,
             dead: 0,
+            chunks: 1,
             is_apart: false,
         }
     }
@@ -199,7 +202,7 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
     /// Like [`RecordWalk::read_page`], with only the keys that the outlooks of the next chunks name. `None` if the first has none.
     fn pass_chunks(&mut self, range: Range<'_>, now: u64) -> Result<Option<Bound<Vec<u8>>>, StorageError> {
         let (mut page, mut next, mut bytes) = (Vec::new(), None, 0);
-        for ChunkSpan { chunk, end } in chunk_spans(self.store, range, CHUNKS_MAX, self.reverse)? {
+        for ChunkSpan { chunk, end } in chunk_spans(self.store, range, self.chunks, self.reverse)? {
             let Some(keys) = chunk
                 .outlook
                 .as_ref()
@@ -223,6 +226,7 @@ impl<'a, R: Read + ?Sized> RecordWalk<'a, R> {
             });
         }
         (self.dead, self.page) = (page.len() as isize + 1, page.into_iter());
+        self.chunks = if next.is_some() { CHUNKS_MAX } else { 1 };
         Ok(next)
     }
 }
@@ -262,11 +266,11 @@ pub(crate) fn chunk_spans(
     };
     let (earlier, later) = if reverse { (limit, 1) } else { (1, limit) };
     let mut chunks = chunks_in(store, (Bound::Unbounded, before), earlier, true)?;
-    let following =
-        after.map_or(Ok(Vec::new()), |after| chunks_in(store, (after, Bound::Unbounded), later, false))?;
+    let following = after.map_or(Ok(Vec::new()), |after| chunks_up_to(store, (after, range.1), later))?;
     if chunks.is_empty() || chunks.iter().chain(&following).any(|chunk| chunk.digest.is_none()) {
         return Ok(Vec::new());
     }
+    // A chunk after the range may get a false end, but is left out below.
     let is_end = following.len() < later;
     chunks.reverse();
     chunks.extend(following);
@@ -285,6 +289,21 @@ pub(crate) fn chunk_spans(
         spans.reverse();
     }
     Ok(spans)
+}
+
+/// The first `limit` chunks that begin in a range or after it, but at most one after it.
+fn chunks_up_to(
+    store: &(impl Read + ?Sized),
+    range: Range<'_>,
+    limit: usize,
+) -> Result<Vec<super::StoredChunk>, StorageError> {
+    let mut chunks = chunks_in(store, range, limit, false)?;
+    if chunks.len() < limit && range.1 != Bound::Unbounded {
+        let after = chunks.last().map_or(range.0, |last| Bound::Excluded(last.start.as_slice()));
+        let next = chunks_in(store, (after, Bound::Unbounded), 1, false)?;
+        chunks.extend(next);
+    }
+    Ok(chunks)
 }
 
 /// The number of keys from `from` and before `to` that have a value at this time. `has_value` tells that of a row. `None` if

@@ -7,7 +7,7 @@ use crate::protocol::anti_entropy::chunks::Chunks;
 use crate::protocol::anti_entropy::fingerprint::FingerprintKey;
 use crate::protocol::conflict::change::Change;
 use crate::storage::memory::Memory;
-use crate::storage::rows::outlook::Outlook;
+use crate::storage::rows::outlook::{Outlook, TombstoneSum};
 use crate::storage::rows::{self, ChangeLog};
 use crate::storage::{Batch, Storage, backup};
 
@@ -52,7 +52,10 @@ impl SurveyedStore {
         let mut from = Vec::new();
         self.1.now = now;
         while let Some(start) = self.1.next_to_survey(&from, 0, false) {
-            self.1.set_outlook(&start, Outlook::of(&self.1.lives(&self.0, &start).unwrap().unwrap(), now));
+            let lives = self.1.lives(&self.0, &start).unwrap().unwrap();
+            let mut outlook = Outlook::of(&lives, now, self.1.foreseen(&start));
+            outlook.tombstones = TombstoneSum::of(&lives);
+            self.1.set_outlook(&start, outlook);
             from = [&start[..], &[0]].concat();
         }
         self.save();
@@ -143,5 +146,98 @@ fn a_scrub_in_steps_follows_writes_and_finds_a_lost_row() {
         };
 
         assert_eq!((0..9).position(&mut step), is_lost.then_some(5));
+    }
+}
+
+#[test]
+fn a_walk_takes_only_sound_bare_values_without_building_their_versions() {
+    let change = Change::Value { value: "red".into(), content_type: String::new(), ttl: None };
+    let stamp = Stamp { millis: 7, counter: 0 };
+    let bare = change.into_version(WallTime(7), stamp, Dot { origin: Origin(1), seq: 1 }, WallTime(0));
+    let take = |record: Vec<u8>, since| {
+        let mut store = Memory::default();
+        store.tables_mut().rows_mut(Table::Records).insert(key(1).as_bytes().to_vec(), record);
+        let mut walk = RecordWalk::new(&store, ALL, false, RecordNeed::ALL, 4);
+        let taken = walk.next_bare(since).unwrap();
+        assert_eq!(walk.next().is_some(), taken.is_none(), "a row comes once");
+        taken.map(|(_, value)| value)
+    };
+    let record = rows::encode_record(&key(1), &bare);
+
+    assert_eq!(take(record.clone(), 7), Some("red".into()));
+    assert_eq!(take(record.clone(), 8), None);
+    for at in 0..record.len() {
+        let mut damaged = record.clone();
+        damaged[at] ^= 1;
+        assert_eq!(take(damaged, 0), None, "byte {at}");
+        assert_eq!(take(record[..at].to_vec(), 0), None, "{at} bytes");
+    }
+    for other in [
+        Version { tombstone: true, value: Bytes::new(), ..bare.clone() },
+        Version { expires_at: Some(WallTime(9)), ..bare.clone() },
+        Version { content_type: "text/plain".into(), ..bare },
+    ] {
+        assert_eq!(take(rows::encode_record(&key(1), &other), 0), None, "{other:?}");
+    }
+}
+
+#[test]
+fn a_calm_chunk_knows_the_deadlines_of_the_next_seconds_and_a_written_one_few() {
+    let mut store = SurveyedStore::new();
+    for number in 0..200 {
+        store.put(number, 1, 1000 + u64::from(number) * 10);
+    }
+    let count_without_rows =
+        |store: &SurveyedStore| count_live(&store.0, b"", None, 2495, &mut 0, &|_, _| true).unwrap();
+
+    store.survey(500);
+    assert_eq!(count_without_rows(&store), Some(50));
+
+    store.put(0, 1, 1000);
+    store.survey(600);
+    assert_eq!(count_without_rows(&store), None);
+}
+
+#[test]
+fn the_stored_sum_of_tombstones_follows_deletes_and_ends_when_a_tombstone_goes() {
+    let mut store = SurveyedStore::new();
+    for number in 0..20 {
+        store.put(number, 1, if number == 7 { 1 << 40 } else { 0 });
+    }
+    let dots = |store: &SurveyedStore| {
+        let [chunk] = &chunks_in(&store.0, ALL, 2, false).unwrap()[..] else {
+            panic!("one chunk is expected")
+        };
+        chunk.outlook.as_ref().unwrap().tombstones.map(|sum| [sum.least.seq, sum.greatest.seq])
+    };
+
+    store.survey(500);
+    assert_eq!(dots(&store), Some([1, 20]));
+    store.put(7, 1, 0);
+    assert_eq!(dots(&store), Some([1, 21]));
+    store.put(0, 1, 1 << 40);
+    assert_eq!(dots(&store), None);
+}
+
+#[test]
+fn the_chunks_of_a_range_are_found_without_those_after_it() {
+    let mut store = SurveyedStore::new();
+    for number in 0..2000 {
+        store.put(number, 1, 0);
+    }
+    let all = chunk_spans(&store.0, ALL, usize::MAX, false).unwrap();
+    let bounds =
+        |spans: &[ChunkSpan]| Vec::from_iter(spans.iter().map(|it| (it.chunk.start.clone(), it.end.clone())));
+    assert!(all.len() > 4);
+
+    for (at, span) in all.iter().enumerate().skip(1) {
+        let start = span.chunk.start.as_slice();
+        for (end, count) in [(Bound::Excluded(start), at), (Bound::Included(start), at + 1)] {
+            let read =
+                |disk: &dyn Read| chunk_spans(disk, (Bound::Unbounded, end), usize::MAX, false).unwrap();
+            let (found, rows) = crate::testing::counted_reads::count_rows(&store.0, read);
+            assert_eq!(bounds(&found), bounds(&all[..count]));
+            assert!(rows <= count + 2, "{rows} rows for {count} chunks");
+        }
     }
 }

@@ -51,6 +51,12 @@ impl Chunks {
         RecordWalk::new(store, self.range_of(start).bounds(), false, RecordNeed::HEADS, PAGE).lives()
     }
 
+    /// The time up to which the next outlook of a chunk should know all deadlines. That of a calm chunk outlasts the next pass.
+    pub(crate) fn foreseen(&self, start: &[u8]) -> u64 {
+        let is_calm = self.by_start.outlooks.get(start).is_none_or(Outlook::is_calm);
+        if is_calm { self.now.saturating_add(2 * LEAD_MILLIS) } else { self.now }
+    }
+
     /// Notes that elements of an owner have ended at this time.
     pub(crate) fn plan_element_drop(&mut self, owner: &Key, end: u64) {
         let (first, last) = (owner.head(), owner.row(u8::MAX, &[]));
