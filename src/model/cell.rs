@@ -168,7 +168,7 @@ impl Cell {
 
     /// Whether the writer of this cell knew all changes of the deadline in `other`.
     pub(crate) fn has_touches_of(&self, other: &Cell) -> bool {
-        self.has_all(other, |share| share.touched)
+        self.has_all(other, |share| [share.touched])
     }
 
     /// Whether `other` adds nothing to this cell. The relation is reflexive and transitive.
@@ -180,14 +180,17 @@ impl Cell {
             && other.is_counted <= self.is_counted
             && other.reset <= self.reset
             && other.below <= self.below
-            && self.has_all(other, |share| share.added.seq)
-            && self.has_all(other, |share| share.removed.seq)
-            && self.has_touches_of(other)
+            && self.has_all(other, |share| [share.added.seq, share.removed.seq, share.touched])
     }
 
-    /// Whether no share of `other` is ahead in this sequence number.
-    fn has_all(&self, other: &Cell, seq: impl Fn(&Share) -> u64) -> bool {
-        let has = |theirs: &Share| seq(theirs) <= self.share(theirs.id).map_or(0, &seq);
-        other.shares.iter().all(|theirs| has(theirs) || self.has_dropped(theirs.id))
+    /// Whether no share of `other` is ahead in one of these sequence numbers.
+    fn has_all<const N: usize>(&self, other: &Cell, seqs: impl Fn(&Share) -> [u64; N]) -> bool {
+        other.shares.iter().enumerate().all(|(at, theirs)| {
+            // Mostly, both cells have the same shares.
+            let own = self.shares.get(at).filter(|own| own.id == theirs.id).or_else(|| self.share(theirs.id));
+            let has =
+                seqs(theirs).into_iter().zip(own.map_or([0; N], &seqs)).all(|(theirs, own)| theirs <= own);
+            has || self.has_dropped(theirs.id)
+        })
     }
 }

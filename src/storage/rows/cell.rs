@@ -18,6 +18,8 @@ use crate::model::{Amount, Cell, Origin, WallTime};
 const FLAG_VALUE: u8 = 1;
 const FLAG_LIFETIME: u8 = 2;
 const FLAG_COUNTED: u8 = 4;
+/// The size of a share without sums.
+const SHARE_BYTES_MIN: usize = 46;
 
 pub(super) fn encode(out: &mut Vec<u8>, cell: &Cell) {
     let flag = |is_set: bool, flag: u8| if is_set { flag } else { 0 };
@@ -87,13 +89,23 @@ pub(super) fn decode(at: &mut Cursor<'_>) -> Option<Cell> {
         } else {
             None
         },
-        shares: (0..at.u32()?).map(|_| decode_share(at)).collect::<Option<_>>()?,
+        shares: decode_shares(at)?,
     })
 }
 
 fn decode_rank(at: &mut Cursor<'_>) -> Option<WriteRank> {
     let (stamp, tombstone, votes) = (decode_stamp(at)?, boolean(at)?, at.u16()?);
     Some(WriteRank { stamp, tombstone, votes, author_joined: Reverse(time(at)?), dot: at.dot()? })
+}
+
+fn decode_shares(at: &mut Cursor<'_>) -> Option<Vec<Share>> {
+    let count = at.u32()? as usize;
+    // The count may be false, so the bytes bound the memory.
+    let mut shares = Vec::with_capacity(count.min(at.bytes.len() / SHARE_BYTES_MIN));
+    for _ in 0..count {
+        shares.push(decode_share(at)?);
+    }
+    Some(shares)
 }
 
 fn decode_share(at: &mut Cursor<'_>) -> Option<Share> {
