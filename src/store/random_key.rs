@@ -5,7 +5,7 @@ use itertools::Itertools;
 use super::collection_call::CollectionCall;
 use super::cursor::FeedCursor;
 use super::error::StoreError;
-use super::feed::{FeedPurpose, NO_KEYS, SMALL_STEP};
+use super::feed::{FeedPurpose, NO_KEYS, SMALL_STEP, StepBounds};
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
@@ -16,6 +16,8 @@ use crate::protocol::changes;
 
 /// Maximum number of places in change logs that are tried.
 const PLACES_MAX: usize = 4;
+/// The first look after a place. It is enough unless most keys are dead, or in other databases.
+const SHORT_STEP: StepBounds = StepBounds { keys_max: 16, ..SMALL_STEP };
 
 impl Store {
     /// One of the live keys after a random place in the change log of a random partition, in one database or in all. If such
@@ -35,8 +37,10 @@ impl Store {
                 continue;
             };
             let middle = cursor(changes::encode(&changes::at_random_place(&end, random >> 16)));
-            if let Some(key) = self.live_key_after(middle, random >> 32, database).await? {
-                return Ok(Some(key));
+            for step in [SHORT_STEP, SMALL_STEP] {
+                if let Some(key) = self.live_key_after(&middle, step, random >> 32, database).await? {
+                    return Ok(Some(key));
+                }
             }
         }
         let mut keys = self.first_keys(database).await?;
@@ -46,11 +50,12 @@ impl Store {
     /// One of the live keys in the next step of a change log.
     async fn live_key_after(
         &self,
-        after: FeedCursor,
+        after: &FeedCursor,
+        step: StepBounds,
         random: u64,
         database: Option<u8>,
     ) -> Result<Option<Key>, StoreError> {
-        let (parts, millis) = self.changes_after(b"", &after, SMALL_STEP, FeedPurpose::Mirror).await?;
+        let (parts, millis) = self.changes_after(b"", after, step, FeedPurpose::Mirror).await?;
         let records = parts.into_iter().flat_map(|part| part.changes);
         let rows = records.map(|record| KeyRow::of(record, &self.0.policies, millis));
         let keys = rows
