@@ -114,7 +114,7 @@ pub(super) fn probe_ok() -> Response {
 
 /// `GET /livez`: fails only if the node's loop has ended. A restart helps then.
 pub async fn livez(State(state): State<Arc<ApiState>>) -> Result<Response, Problem> {
-    match tokio::time::timeout(PROBE_TIMEOUT, state.status()).await {
+    match tokio::time::timeout(PROBE_TIMEOUT, state.members()).await {
         Ok(Err(problem)) if problem.code() == Code::Stopped => Err(problem),
         Ok(_) | Err(_) => Ok(probe_ok()),
     }
