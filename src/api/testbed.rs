@@ -44,7 +44,7 @@ pub struct WallTestClock {
 }
 
 impl WallTestClock {
-    fn new(first: Duration) -> Arc<WallTestClock> {
+    pub fn new(first: Duration) -> Arc<WallTestClock> {
         Arc::new(WallTestClock { start: TokioInstant::now(), first, ahead: AtomicU64::new(0) })
     }
 
@@ -80,7 +80,7 @@ impl Clock for WallTestClock {
 }
 
 /// A network without peers.
-struct NoNetwork;
+pub struct NoNetwork;
 
 #[async_trait]
 impl Network for NoNetwork {
@@ -96,7 +96,7 @@ impl Network for NoNetwork {
 }
 
 /// Notifies watches after each durable turn, as the loop of a process does.
-pub struct NotifyingObserver(DurableNotifier);
+pub struct NotifyingObserver(pub DurableNotifier);
 
 impl TurnObserver for NotifyingObserver {
     fn set_time_base(&mut self, base: TimeBase) {
@@ -273,6 +273,11 @@ impl BedSetup {
         };
         Bed { other: Arc::new(other.into()), ..Bed::of(app, clock) }
     }
+}
+
+/// The paths in the table of routes.
+pub fn route_paths() -> impl Iterator<Item = &'static str> {
+    super::ROUTES.iter().map(|route| route.path)
 }
 
 /// The identity of the node under test.

@@ -8,3 +8,7 @@ mod services;
 pub use node::AssembledNode;
 pub use services::NodeServices;
 pub(crate) use services::{HostFacts, STEP_TIME_MAX};
+
+#[cfg(test)]
+#[cfg(feature = "lua")]
+mod growth_tests;

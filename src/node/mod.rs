@@ -325,8 +325,10 @@ impl<S: Storage> Node<S> {
     /// Adds the changed state of the protocol state machines to the turn's storage transaction.
     fn save(&mut self) -> Result<(), StorageError> {
         self.index_changes()?;
-        let recount = || self.cx.replica.chunks().first_wrong(&self.cx.store);
-        debug_assert_eq!(TurnBudget::uncounted(self.cx.store.budget(), recount)?, None);
+        if cfg!(debug_assertions) && self.cx.store.allows_recounts() {
+            let recount = || self.cx.replica.chunks().first_wrong(&self.cx.store);
+            assert_eq!(TurnBudget::uncounted(self.cx.store.budget(), recount)?, None);
+        }
         let mut batch = Batch::default();
         self.cx.replica.save(&mut batch);
         let is_standalone = || self.settings.seeds.is_empty() && self.cx.membership.count() == 1;

@@ -79,6 +79,11 @@ pub(crate) async fn ask_store(store: &Store, lines: &str) -> String {
     ask_session(&mut RedisService::new(store.clone(), 1).connect(), lines).await
 }
 
+/// The names in the catalogue of commands.
+pub(crate) fn command_names() -> impl Iterator<Item = &'static str> {
+    catalogue::COMMANDS.iter().map(|spec| spec.name)
+}
+
 pub(super) async fn ask(lines: &str) -> String {
     Client::of(&Bed::new()).ask(lines).await
 }

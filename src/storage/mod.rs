@@ -160,6 +160,13 @@ pub trait Storage: Read {
         None
     }
 
+    /// Whether a build with debug assertions may read the chunks of each turn again, to check their digests. A store that measures
+    /// the reads of requests declines.
+    #[doc(hidden)]
+    fn allows_recounts(&self) -> bool {
+        true
+    }
+
     /// Whether the open turn has spent its budget of rows, or is large for the free space. Work that can wait for the next turn should.
     fn is_turn_long(&self) -> bool {
         false

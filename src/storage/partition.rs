@@ -143,6 +143,10 @@ impl<S: Storage> Storage for PartitionStore<S> {
         self.whole().budget()
     }
 
+    fn allows_recounts(&self) -> bool {
+        self.whole().allows_recounts()
+    }
+
     fn is_turn_long(&self) -> bool {
         self.whole().is_turn_long()
     }

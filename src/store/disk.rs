@@ -20,7 +20,7 @@ pub struct SharedReader(Arc<ArcSwapOption<Source>>);
 enum Source {
     Engine(Reader),
     #[cfg(feature = "simulation")]
-    Image(Box<crate::storage::memory::Tables>),
+    Image(Box<dyn Read + Send + Sync>),
 }
 
 impl SharedReader {
@@ -36,7 +36,7 @@ impl SharedReader {
 
     /// Reads from the image of a disk in memory.
     #[cfg(feature = "simulation")]
-    pub fn set_image(&self, image: crate::storage::memory::Tables) {
+    pub fn set_image(&self, image: impl Read + Send + Sync + 'static) {
         self.0.store(Some(Arc::new(Source::Image(Box::new(image)))));
     }
 

@@ -104,6 +104,10 @@ impl Storage for AnyStore {
         Some(&self.3.budget)
     }
 
+    fn allows_recounts(&self) -> bool {
+        self.0.allows_recounts()
+    }
+
     fn is_turn_long(&self) -> bool {
         self.3.budget.is_spent() || self.0.is_turn_long()
     }
