@@ -23,8 +23,7 @@ use super::problem::{Code, Problem, single_header};
 use super::state::ApiState;
 use crate::model::{Instant, Key};
 use crate::store::{
-    CURSOR_INTERVAL, FeedCursor, FeedFollower, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds,
-    invalid_cursor,
+    FeedCursor, FeedFollower, FeedStep, KeyRow, LatestState, SMALL_STEP, StepBounds, invalid_cursor,
 };
 
 /// Maximum number of keys in one answer, or between two event ids.
@@ -191,7 +190,7 @@ impl ChangeWatch {
                 let last = changes.pop().unwrap_or_default();
                 changes.push(last.id(self.cursor().await?));
                 self.sent.clone_from(self.follower.feed().position());
-                self.cursor_due = now + CURSOR_INTERVAL;
+                self.cursor_due = now + self.state.store.cursor_interval();
             }
             events.append(&mut changes);
             if is_whole && !std::mem::replace(&mut self.is_live, true) {

@@ -50,6 +50,7 @@ impl NodeServices {
             store.limit_cache(prefix.clone(), *bytes);
         }
         store.byte_budget().follow_memory(config.memory);
+        store.follow_tombstone_grace(config.tombstone_grace);
         let settings = redis_settings(config, host);
         let for_peers = RedisService::with(store.clone(), !host.seed, settings.clone());
         store.spawn(async move { for_peers.serve_calls().await });

@@ -49,6 +49,13 @@ impl FeedCursor {
         self.is_equal_or(later, ChangeCursor::may_adopt)
     }
 
+    /// Whether the client has reached the end of each log, and has met no damage.
+    pub(super) fn is_at_sound_end(&self) -> bool {
+        self.0
+            .iter()
+            .all(|(_, cursor)| changes::decode(cursor).is_some_and(|cursor| cursor.may_adopt(&cursor)))
+    }
+
     /// Whether both have the same partitions, and `holds` for the cursors of each that differ.
     fn is_equal_or(&self, other: &FeedCursor, holds: fn(&ChangeCursor, &ChangeCursor) -> bool) -> bool {
         let fits = |one: &Bytes, other: &Bytes| {

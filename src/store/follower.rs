@@ -1,18 +1,20 @@
 //! The feed of a client. While the client is up to date, the [shared reader](super::shared_reader) watches the log for it.
 //! It then reads the log only after one of its own keys has changed, and otherwise takes the cursor of that reader.
 
+use std::sync::Arc;
 use std::time::Duration;
 
 use tokio::sync::watch;
 
+use super::cursor::FeedCursor;
 use super::error::StoreError;
 use super::feed::{Feed, FeedStep, LOOK_INTERVAL_MAX};
 use super::state::Store;
-use super::waiter_table::ReaderProgress;
+use super::waiter_table::{FollowerWakeups, ReaderProgress};
 
-/// Minimum interval between two new cursors of a client whose keys do not change. The client needs them, because it has to start
-/// over once a garbage collection has passed its cursor.
-pub(crate) const CURSOR_INTERVAL: Duration = Duration::from_secs(1);
+/// The bounds of [`Store::cursor_interval`]. With the upper one, a cursor takes the place of the next keep-alive of a stream.
+const CURSOR_INTERVAL_MIN: Duration = Duration::from_secs(1);
+const CURSOR_INTERVAL_MAX: Duration = Duration::from_secs(14);
 /// A follower reads the log itself if the shared reader has not reached its end for this long.
 const SILENCE_MAX: Duration = LOOK_INTERVAL_MAX.saturating_add(Duration::from_secs(1));
 
@@ -30,11 +32,36 @@ struct Subscription {
     store: Store,
     prefix: Vec<u8>,
     /// Changes with the keys of the prefix. `None` only while it is dropped.
-    wakeups: Option<watch::Receiver<()>>,
+    wakeups: Option<watch::Receiver<FollowerWakeups>>,
+    /// The number of wakeups before the follower's last own look.
+    wakeups_seen: u64,
     /// `None` while no reader serves this follower.
     progress: Option<watch::Receiver<ReaderProgress>>,
-    /// The epoch of the reader before the follower's last own look. `None` if another one is due.
+    /// The epoch of the reader before that look. `None` if another one is due.
     epoch: Option<u64>,
+}
+
+/// The part of the log after a follower's last own look in which the reader has found no change of its prefix.
+struct SkippedLog {
+    end: Arc<FeedCursor>,
+    /// Whether no change follows it either.
+    is_all: bool,
+}
+
+impl Store {
+    /// Lets idle followers get several cursors before a garbage collection can pass one.
+    pub(crate) fn follow_tombstone_grace(&self, grace: Duration) {
+        self.0
+            .waiters
+            .cursor_interval
+            .get_or_init(|| (grace / 4).clamp(CURSOR_INTERVAL_MIN, CURSOR_INTERVAL_MAX));
+    }
+
+    /// The interval between two new cursors of a client whose keys do not change. The client needs them, because it has to start
+    /// over once a garbage collection has passed its cursor.
+    pub(crate) fn cursor_interval(&self) -> Duration {
+        self.0.waiters.cursor_interval.get().copied().unwrap_or(CURSOR_INTERVAL_MIN)
+    }
 }
 
 impl FeedFollower {
@@ -45,9 +72,14 @@ impl FeedFollower {
     /// Like [`Feed::look`]. A step without changes may be some milliseconds old; [`FeedFollower::wait`] then returns soon.
     pub async fn look(&mut self) -> Result<Option<FeedStep>, StoreError> {
         if let Some(subscription) = &mut self.subscription {
-            let cursor = subscription.undisturbed_progress().and_then(|progress| progress.cursor);
-            if let Some(cursor) = cursor.filter(|it| self.is_current && self.feed.position().may_adopt(it)) {
-                return Ok(Some(self.feed.adopt(&cursor)));
+            if let Some(SkippedLog { end, is_all }) = subscription.skipped_log()
+                && self.is_current
+                && self.feed.position().may_adopt(&end)
+            {
+                let step = self.feed.adopt(&end);
+                if is_all {
+                    return Ok(Some(step));
+                }
             }
             subscription.begin_look();
         }
@@ -64,10 +96,13 @@ impl FeedFollower {
         }
         let subscription = self.subscription.get_or_insert_with(|| Subscription::new(&self.feed));
         subscription.find_reader();
-        match subscription.progress {
-            Some(_) => subscription.wait(time).await,
-            None => self.feed.wait(time).await,
+        if subscription.progress.is_none() {
+            return self.feed.wait(time).await;
         }
+        // Beside damage, the reader's cursor is of no use, so the follower has to keep its own one recent.
+        let can_adopt = self.feed.position().is_at_sound_end();
+        let interval = if can_adopt { self.feed.store.cursor_interval() } else { CURSOR_INTERVAL_MIN };
+        subscription.wait(time.min(interval)).await
     }
 
     pub fn feed(&self) -> &Feed {
@@ -87,24 +122,30 @@ impl Subscription {
             store: feed.store.clone(),
             prefix: feed.prefix.clone(),
             wakeups: Some(wakeups),
+            wakeups_seen: 0,
             progress: None,
             epoch: None,
         }
     }
 
-    /// The progress of the reader, if it has read all changes since the follower's last own look, and none had the prefix.
-    fn undisturbed_progress(&mut self) -> Option<ReaderProgress> {
+    fn skipped_log(&self) -> Option<SkippedLog> {
         // The reader wakes followers before it reports progress, so the progress has to be read first.
-        let progress = self.progress.as_mut()?.borrow_and_update().clone();
-        let is_woken = self.wakeups.as_ref()?.has_changed().unwrap_or(true);
-        let is_recent = self.store.uptime().since(progress.at) < SILENCE_MAX;
-        (self.epoch == Some(progress.epoch) && !is_woken && is_recent).then_some(progress)
+        let latest = self.progress.as_ref()?.borrow().clone();
+        let wakeups = self.wakeups.as_ref()?.borrow();
+        let is_woken = wakeups.count != self.wakeups_seen;
+        let is_all = !is_woken && self.store.uptime().since(latest.at) < SILENCE_MAX;
+        let end = if is_woken {
+            wakeups.quiet.as_ref().filter(|quiet| quiet.after == self.wakeups_seen)?.end.clone()
+        } else {
+            latest
+        };
+        Some(SkippedLog { end: end.cursor.filter(|_| self.epoch == Some(end.epoch))?, is_all })
     }
 
     fn begin_look(&mut self) {
         self.epoch = self.progress.as_ref().map(|progress| progress.borrow().epoch);
         if let Some(wakeups) = &mut self.wakeups {
-            wakeups.mark_unchanged();
+            self.wakeups_seen = wakeups.borrow_and_update().count;
         }
     }
 
@@ -118,22 +159,14 @@ impl Subscription {
     }
 
     async fn wait(&mut self, time: Duration) -> Result<(), StoreError> {
-        let Subscription { store, wakeups: Some(wakeups), progress: Some(progress), epoch: Some(_), .. } =
-            self
-        else {
+        let Subscription { store, wakeups: Some(wakeups), wakeups_seen, epoch: Some(_), .. } = self else {
             return Ok(());
-        };
-        let cursor_is_due = async {
-            store.sleep(CURSOR_INTERVAL).await;
-            // The reader runs as long as this receiver exists.
-            let _ = progress.changed().await;
         };
         tokio::select! {
             biased;
             error = store.closed() => return Err(error),
-            _ = wakeups.changed() => self.epoch = None,
-            () = cursor_is_due => {}
-            () = store.sleep(time.min(SILENCE_MAX)) => {}
+            _ = wakeups.wait_for(|wakeups| wakeups.count != *wakeups_seen) => {}
+            () = store.sleep(time) => {}
         }
         Ok(())
     }

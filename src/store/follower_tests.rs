@@ -133,6 +133,47 @@ fn an_idle_follower_keeps_its_cursor_ahead_of_garbage_collection_without_reading
 }
 
 #[test]
+fn a_long_grace_lets_an_idle_follower_sleep_for_many_seconds() {
+    let cluster = TestCluster::new(1, 1, &Config::from_settings([("node_id", "any")]).unwrap());
+    cluster.settle();
+    let mirror = follow(&cluster, "a/");
+    cluster.advance(Duration::from_secs(6));
+    let before = mirror.lock().unwrap().wakeups;
+
+    for _ in 0..3 {
+        write_others(&cluster);
+    }
+
+    assert_eq!(mirror.lock().unwrap().wakeups - before, 1);
+}
+
+#[test]
+fn a_woken_follower_skips_the_deletes_that_were_collected_while_it_slept() {
+    for (nodes, rules) in [(1, ""), (3, "=4x2")] {
+        let cluster = cluster(1, nodes, rules);
+        let store = cluster.store(0);
+        cluster.run(ask_store(store, "SET a/0 v"));
+        let _other = follow(&cluster, "a/");
+        let mut follower = FeedFollower::new(store.new_feed(b"a/", SMALL_STEP));
+        for _ in 0..4 {
+            cluster.run(follower.look()).unwrap();
+            cluster.run(follower.wait(Duration::MAX)).unwrap();
+        }
+        let old_cursor = follower.feed().full_cursor();
+        write_others(&cluster);
+        cluster.advance(Duration::from_secs(120));
+
+        cluster.run(ask_store(store, "SET a/1 v | SET a/2 v"));
+        cluster.advance(Duration::from_millis(300));
+
+        let step = cluster.run(follower.look()).unwrap().unwrap();
+        assert_eq!((step.is_reset, step.rows.len()), (false, 2), "{rules}");
+        let mut resumed = store.feed_after(b"a/", &old_cursor, SMALL_STEP).unwrap();
+        assert!(cluster.run(resumed.look()).unwrap().unwrap().is_reset, "{rules}");
+    }
+}
+
+#[test]
 fn a_follower_hears_that_a_partition_is_out_of_reach() {
     let cluster = cluster(1, 3, "=8x1");
     let _other = follow(&cluster, "a/");

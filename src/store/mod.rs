@@ -97,7 +97,7 @@ pub use disk::SharedReader;
 pub(crate) use error::{Cause, Detour};
 pub use error::{StoreError, StoreErrorKind};
 pub(crate) use feed::{Feed, FeedStep, KEYS_MAX as FEED_KEYS_MAX, SMALL_STEP, StepBounds};
-pub(crate) use follower::{CURSOR_INTERVAL, FeedFollower};
+pub(crate) use follower::FeedFollower;
 pub(crate) use held_marks::HeldMark;
 pub(crate) use history::{HistoryNeed, HistoryStep, KeyHistory};
 pub(crate) use holders::HolderSearch;

@@ -66,6 +66,7 @@ impl Store {
         loop {
             let before = feed.position().clone();
             let step = feed.look().await;
+            let reported = progress.borrow().clone();
             {
                 let mut entries = self.0.waiters.entries();
                 if progress.is_closed() && !entries.has_waiter_below(&prefix) {
@@ -73,8 +74,8 @@ impl Store {
                     return;
                 }
                 match &step {
-                    Ok(Some(step)) if step.is_reset => entries.wake_below(&prefix),
-                    Ok(Some(step)) => wake_clients(&entries, step),
+                    Ok(Some(step)) if step.is_reset => entries.wake_waiters_below(&prefix),
+                    Ok(Some(step)) => self.wake_clients(&entries, step, &prefix, &reported),
                     Ok(None) | Err(_) => {}
                 }
             }
@@ -89,6 +90,9 @@ impl Store {
                     progress.at = self.uptime();
                 });
             }
+            if !is_continuous {
+                self.0.waiters.entries().wake_served_followers(&prefix, !self.is_partitioned(), &reported);
+            }
             match step {
                 Ok(Some(step)) if !step.is_whole => {}
                 Ok(_) => {
@@ -100,13 +104,17 @@ impl Store {
             }
         }
     }
-}
 
-fn wake_clients(entries: &WaiterEntries, step: &FeedStep) {
-    for row in &step.rows {
-        entries.wake(row.key.as_bytes());
-    }
-    for row in &step.elements {
-        entries.wake_followers(row.key.as_bytes());
+    /// A follower hears only from its own reader, because it compares epochs.
+    fn wake_clients(&self, entries: &WaiterEntries, step: &FeedStep, prefix: &[u8], before: &ReaderProgress) {
+        for row in &step.rows {
+            entries.wake_waiters(row.key.as_bytes());
+        }
+        let mut keys = step.rows.iter().chain(&step.elements).map(|row| row.key.as_bytes());
+        if !self.is_partitioned() {
+            keys.for_each(|key| entries.wake_followers(key, before));
+        } else if keys.next().is_some() {
+            entries.wake_served_followers(prefix, false, before);
+        }
     }
 }

@@ -2,7 +2,8 @@
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
-use std::sync::{Arc, Mutex, MutexGuard};
+use std::sync::{Arc, Mutex, MutexGuard, OnceLock};
+use std::time::Duration;
 
 use tokio::sync::{Semaphore, watch};
 
@@ -12,6 +13,8 @@ use crate::model::Instant;
 /// Maximum number of waiting clients that read their keys again at once. One change can wake thousands of them, and
 /// other clients must not queue behind all of these.
 const READERS_MAX: usize = 8;
+/// Minimum length of a [`QuietSpan`]. The followers of a busier prefix have recent cursors of their own.
+const QUIET_TIME_MIN: Duration = Duration::from_secs(1);
 
 /// One key, or all keys with a prefix.
 #[derive(Clone, Debug)]
@@ -25,17 +28,19 @@ pub(crate) struct KeySelection {
 pub(super) struct WaiterTable {
     entries: Mutex<WaiterEntries>,
     pub readers: Semaphore,
+    /// See [`Store::cursor_interval`](super::state::Store::cursor_interval).
+    pub cursor_interval: OnceLock<Duration>,
 }
 
 /// A channel for each key or prefix, which wakes its clients.
-type Wakeups = BTreeMap<Vec<u8>, watch::Sender<()>>;
+type Wakeups<T = ()> = BTreeMap<Vec<u8>, watch::Sender<T>>;
 
 #[derive(Default)]
 pub(super) struct WaiterEntries {
     keys: Wakeups,
     prefixes: Wakeups,
     /// Unlike waiters, followers also hear of the rows of collections.
-    followers: Wakeups,
+    followers: Wakeups<FollowerWakeups>,
     /// The readers of the log, by prefix. Followers hold the receivers.
     pub shared_readers: BTreeMap<Vec<u8>, watch::Sender<ReaderProgress>>,
 }
@@ -51,9 +56,40 @@ pub(super) struct ReaderProgress {
     pub at: Instant,
 }
 
+/// The wakeups of the followers of one prefix.
+#[derive(Default)]
+pub(super) struct FollowerWakeups {
+    pub count: u64,
+    /// The time of the reader's progress before the last wakeup.
+    last_at: Instant,
+    /// The latest pause between two wakeups.
+    pub quiet: Option<QuietSpan>,
+}
+
+/// A part of the log without a change of a prefix. A follower skips it, because a garbage collection may have passed its beginning.
+pub(super) struct QuietSpan {
+    /// The number of wakeups before it.
+    pub after: u64,
+    pub end: ReaderProgress,
+}
+
+impl FollowerWakeups {
+    fn add(&mut self, before: &ReaderProgress) {
+        if before.at.since(self.last_at) >= QUIET_TIME_MIN {
+            self.quiet = Some(QuietSpan { after: self.count, end: before.clone() });
+        }
+        self.count += 1;
+        self.last_at = before.at;
+    }
+}
+
 impl Default for WaiterTable {
     fn default() -> WaiterTable {
-        WaiterTable { entries: Mutex::default(), readers: Semaphore::new(READERS_MAX) }
+        WaiterTable {
+            entries: Mutex::default(),
+            readers: Semaphore::new(READERS_MAX),
+            cursor_interval: OnceLock::new(),
+        }
     }
 }
 
@@ -77,7 +113,7 @@ impl WaiterEntries {
         if selection.is_prefix { &mut self.prefixes } else { &mut self.keys }
     }
 
-    pub fn add_follower(&mut self, prefix: &[u8]) -> watch::Receiver<()> {
+    pub fn add_follower(&mut self, prefix: &[u8]) -> watch::Receiver<FollowerWakeups> {
         self.followers.entry(prefix.to_vec()).or_default().subscribe()
     }
 
@@ -101,37 +137,45 @@ impl WaiterEntries {
         below(&self.keys, prefix).chain(below(&self.prefixes, prefix)).next().is_some()
     }
 
-    /// Wakes the waiters and followers of a plain key.
-    pub fn wake(&self, key: &[u8]) {
+    pub fn wake_waiters(&self, key: &[u8]) {
         for sender in above(&self.prefixes, key).chain(self.keys.get(key)) {
             sender.send_replace(());
         }
-        self.wake_followers(key);
     }
 
-    pub fn wake_followers(&self, key: &[u8]) {
-        for sender in above(&self.followers, key) {
+    pub fn wake_waiters_below(&self, prefix: &[u8]) {
+        for sender in below(&self.keys, prefix).chain(below(&self.prefixes, prefix)) {
             sender.send_replace(());
         }
     }
 
-    pub fn wake_below(&self, prefix: &[u8]) {
-        for wakeups in [&self.keys, &self.prefixes, &self.followers] {
-            for sender in below(wakeups, prefix) {
-                sender.send_replace(());
-            }
+    /// `before` is the last progress of the reader that has found the change.
+    pub fn wake_followers(&self, key: &[u8], before: &ReaderProgress) {
+        for sender in above(&self.followers, key) {
+            sender.send_modify(|wakeups| wakeups.add(before));
+        }
+    }
+
+    /// Wakes the followers that a reader serves: all below its prefix, or only those of exactly that prefix.
+    pub fn wake_served_followers(&self, prefix: &[u8], serves_all: bool, before: &ReaderProgress) {
+        let wake =
+            |sender: &watch::Sender<FollowerWakeups>| sender.send_modify(|wakeups| wakeups.add(before));
+        if serves_all {
+            below(&self.followers, prefix).for_each(wake);
+        } else if let Some(sender) = self.followers.get(prefix) {
+            wake(sender);
         }
     }
 }
 
-fn remove_if_unused(wakeups: &mut Wakeups, start: &[u8]) {
+fn remove_if_unused<T>(wakeups: &mut Wakeups<T>, start: &[u8]) {
     if wakeups.get(start).is_some_and(watch::Sender::is_closed) {
         wakeups.remove(start);
     }
 }
 
 /// The entries whose names begin with `prefix`.
-fn below<'a>(wakeups: &'a Wakeups, prefix: &'a [u8]) -> impl Iterator<Item = &'a watch::Sender<()>> {
+fn below<'a, T>(wakeups: &'a Wakeups<T>, prefix: &'a [u8]) -> impl Iterator<Item = &'a watch::Sender<T>> {
     let later = wakeups.range::<[u8], _>((Bound::Included(prefix), Bound::Unbounded));
     later.take_while(move |(start, _)| start.starts_with(prefix)).map(|(_, sender)| sender)
 }
