@@ -43,6 +43,8 @@ pub const BODY_BYTES_MAX: usize = 16 << 20;
 /// Number of operations that a batch gives to the node at once. The node carries them out in one turn, which costs one sync
 /// of the disk.
 const PART_OPERATIONS_MAX: usize = 512;
+/// A part is also complete once its values have this many bytes, because the node makes several copies of them.
+const PART_BYTES: usize = 2 << 20;
 /// Maximum size of the values in the answer to a batch, in bytes. Further reads fail.
 const VALUES_BYTES_MAX: usize = 32 << 20;
 /// Number of reads of a batch that run at once. Each can return 1 MiB.
@@ -125,9 +127,13 @@ pub async fn batch(State(state): State<Arc<ApiState>>, request: HttpRequest) -> 
         return Err(params::bad("an atomic batch is confirmed by one node; leave out ack".into()));
     }
     let grant = parts.extensions.get::<Arc<Grant>>().cloned().unwrap_or_else(Grant::everything);
-    let bytes = media::whole_body(body).await?;
-    let text = crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
-    let operations = parse(text.as_bytes());
+    // The operations are a copy of the body, which is freed at once.
+    let operations = {
+        let bytes = media::whole_body(body).await?;
+        let text =
+            crate::text::decode(&bytes).map_err(|error| Problem::new(Code::BadBody, error.to_string()))?;
+        parse(text.as_bytes())
+    };
     if !operations.as_ref().is_ok_and(|all| !all.is_empty() && all.iter().all(BatchOperation::is_read)) {
         grant.check(TokenScope::Write)?;
     }
@@ -166,6 +172,7 @@ fn parse(bytes: &[u8]) -> Result<Vec<BatchOperation>, Problem> {
 fn split(store: &Store, operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperation>> {
     let mut parts = vec![Vec::new()];
     let mut last = BTreeMap::new();
+    let mut bytes = 0;
     let is_plain_put = |it: &BatchOperation| it.op == BatchOperationName::Put && !it.goes_to_keeper(store);
     let has_order = operations.iter().all(is_plain_put);
     for operation in operations {
@@ -177,10 +184,15 @@ fn split(store: &Store, operations: Vec<BatchOperation>) -> Vec<Vec<BatchOperati
             // Any other can take several requests.
             Some((_, false)) => true,
         };
-        if overtakes || parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX) {
+        if overtakes
+            || bytes >= PART_BYTES
+            || parts.last().is_some_and(|part| part.len() == PART_OPERATIONS_MAX)
+        {
             parts.push(Vec::new());
             last.clear();
+            bytes = 0;
         }
+        bytes += operation.value_bytes();
         last.extend(key.zip(Some((operation.op, is_plain_put(&operation)))));
         parts.last_mut().expect("there is at least one part").push(operation);
     }
@@ -498,6 +510,12 @@ impl BatchOperation {
     fn goes_to_keeper(&self, store: &Store) -> bool {
         !matches!(self.condition(), Ok(StepCondition::None))
             || Key::from_path(&self.key).is_ok_and(|key| store.has_majority_prefix(&key))
+    }
+
+    /// The size of the value as it was sent.
+    fn value_bytes(&self) -> usize {
+        let forms = [self.value.as_deref().map(RawValue::get), self.text.as_deref(), self.base64.as_deref()];
+        forms.into_iter().flatten().map(str::len).sum()
     }
 
     fn is_read(&self) -> bool {

@@ -275,3 +275,13 @@ async fn a_get_checks_its_condition_in_any_batch() {
         assert_eq!(lines(&answer)[0]["status"], status, "{condition}");
     }
 }
+
+#[tokio::test]
+async fn large_values_go_to_the_node_in_small_parts() {
+    let line = format!("{{\"op\":\"put\",\"key\":\"k\",\"text\":\"{}\"}}\n", "x".repeat(800_000));
+    let operations = super::parse(line.repeat(7).as_bytes()).unwrap();
+
+    let parts = super::split(&Bed::new().state.store, operations);
+
+    assert_eq!(Vec::from_iter(parts.iter().map(Vec::len)), [3, 3, 1]);
+}

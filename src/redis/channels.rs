@@ -1,6 +1,8 @@
 //! The subscriptions of this node's clients. Each subscriber has its own queue: it gets every message, or is disconnected.
 
-use std::collections::BTreeMap;
+use std::cmp::Reverse;
+use std::collections::{BTreeMap, VecDeque};
+use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
 use std::sync::{Arc, Mutex, MutexGuard};
 
 use bytes::Bytes;
@@ -10,9 +12,15 @@ use super::glob::Glob;
 use super::reply::{RedisReply, text};
 use super::rights::ClientRights;
 use crate::model::notice::TopicQuery;
+use crate::store::ByteBudget;
 
 /// Maximum size of the messages that wait for one subscriber.
 const INBOX_BYTES_MAX: usize = 32 << 20;
+/// The memory of a waiting message beside its bytes, about.
+const MESSAGE_BYTES: usize = 256;
+/// The memory of a place in a queue that doubles.
+const PLACE_BYTES: usize = 2 * size_of::<usize>();
+const TOO_SLOW: &str = "ERR this client reads its messages too slowly; subscribe again";
 /// The channels of notifications about keys begin with this.
 const KEY_EVENTS: &[u8] = b"__key";
 
@@ -27,20 +35,78 @@ pub(super) struct Inbox {
     filled: Notify,
 }
 
+/// The memory of the messages that wait for any subscriber of this node, in bytes. Clones share it.
+#[derive(Clone, Default)]
+struct InboxesMemory(Arc<AtomicUsize>);
+
+/// A part of [`InboxesMemory`], until this is dropped.
+struct InboxCharge {
+    memory: InboxesMemory,
+    bytes: usize,
+}
+
+/// A message that the subscribers of one channel or pattern share.
+struct SharedMessage {
+    reply: RedisReply,
+    size: usize,
+    _charge: InboxCharge,
+}
+
 struct InboxState {
     rights: ClientRights,
-    messages: Vec<RedisReply>,
+    messages: VecDeque<Arc<SharedMessage>>,
+    /// For the places in `messages`.
+    charge: InboxCharge,
     bytes: usize,
     /// The reason why a message is missing. No later one is added.
     lost: Option<&'static str>,
 }
 
-impl Inbox {
-    pub fn new(rights: ClientRights) -> Inbox {
-        let state = InboxState { rights, messages: Vec::new(), bytes: 0, lost: None };
-        Inbox { state: Mutex::new(state), filled: Notify::new() }
+impl InboxesMemory {
+    fn charge(&self, bytes: usize) -> InboxCharge {
+        self.0.fetch_add(bytes, Relaxed);
+        InboxCharge { memory: self.clone(), bytes }
     }
 
+    fn bytes(&self) -> usize {
+        self.0.load(Relaxed)
+    }
+}
+
+impl InboxCharge {
+    fn set(&mut self, bytes: usize) {
+        self.memory.0.fetch_add(bytes, Relaxed);
+        self.memory.0.fetch_sub(std::mem::replace(&mut self.bytes, bytes), Relaxed);
+    }
+}
+
+impl Drop for InboxCharge {
+    fn drop(&mut self) {
+        self.set(0);
+    }
+}
+
+impl InboxState {
+    /// The number of the first messages that reach `bytes_min` together, and their size.
+    fn batch(&self, bytes_min: usize) -> (usize, usize) {
+        let mut bytes = 0;
+        for (count, message) in self.messages.iter().enumerate() {
+            if bytes >= bytes_min {
+                return (count, bytes);
+            }
+            bytes += message.size;
+        }
+        (self.messages.len(), bytes)
+    }
+
+    /// Follows a removal of messages.
+    fn shrink(&mut self) {
+        self.messages.shrink_to(2 * self.messages.len());
+        self.charge.set(self.messages.len() * PLACE_BYTES);
+    }
+}
+
+impl Inbox {
     pub fn set_rights(&self, rights: ClientRights) {
         self.state().rights = rights;
     }
@@ -50,37 +116,56 @@ impl Inbox {
         self.filled.notified().await;
     }
 
-    /// The size of the waiting messages.
-    pub fn bytes(&self) -> usize {
-        self.state().bytes.min(INBOX_BYTES_MAX)
+    /// The size of the messages that [`Inbox::take`] would return.
+    pub fn batch_bytes(&self, bytes_min: usize) -> usize {
+        self.state().batch(bytes_min).1
     }
 
     /// The number of the waiting messages, and their size.
     pub fn waiting(&self) -> (usize, usize) {
         let state = self.state();
-        (state.messages.len(), state.bytes.min(INBOX_BYTES_MAX))
+        (state.messages.len(), state.bytes)
     }
 
-    /// The waiting messages, and the reason why the client must be disconnected after them.
-    pub fn take(&self) -> (Vec<RedisReply>, Option<&'static str>) {
+    /// The first messages that reach `bytes_min` together, and the reason why the client must be disconnected after them.
+    pub fn take(&self, bytes_min: usize) -> (Vec<RedisReply>, Option<&'static str>) {
         let mut state = self.state();
-        state.bytes = 0;
-        (std::mem::take(&mut state.messages), state.lost)
+        let (count, bytes) = state.batch(bytes_min);
+        let taken = state.messages.drain(..count).map(|message| message.reply.clone()).collect();
+        state.bytes -= bytes;
+        state.shrink();
+        if state.messages.is_empty() {
+            return (taken, state.lost);
+        }
+        self.filled.notify_one();
+        (taken, None)
     }
 
     fn may_read(&self, subject: &[u8]) -> bool {
         self.state().rights.allow_keys(subject).is_ok()
     }
 
-    fn add(&self, message: RedisReply) {
+    fn add(&self, message: &Arc<SharedMessage>) {
         let mut state = self.state();
-        state.bytes += message.size();
-        if state.bytes > INBOX_BYTES_MAX {
-            state.lost.get_or_insert("ERR this client reads its messages too slowly; subscribe again");
+        if state.bytes + message.size > INBOX_BYTES_MAX {
+            state.lost.get_or_insert(TOO_SLOW);
         }
         if state.lost.is_none() {
-            state.messages.push(message);
+            state.messages.push_back(Arc::clone(message));
+            state.bytes += message.size;
+            let places = state.messages.len();
+            state.charge.set(places * PLACE_BYTES);
         }
+        self.filled.notify_one();
+    }
+
+    /// Drops the waiting messages, and disconnects the client.
+    fn evict(&self) {
+        let mut state = self.state();
+        state.lost.get_or_insert(TOO_SLOW);
+        state.messages.clear();
+        state.bytes = 0;
+        state.shrink();
         self.filled.notify_one();
     }
 
@@ -97,8 +182,10 @@ impl Inbox {
 /// The subscribers of a channel or a pattern, by their id.
 type Subscribers = BTreeMap<u64, Arc<Inbox>>;
 
-#[derive(Default)]
 pub(super) struct Channels {
+    /// The messages of all inboxes together may take as much memory as this budget has.
+    budget: ByteBudget,
+    memory: InboxesMemory,
     channels: BTreeMap<Bytes, Subscribers>,
     patterns: BTreeMap<Bytes, (Glob, Subscribers)>,
     /// The letters with which a client has set `notify-keyspace-events`.
@@ -106,6 +193,22 @@ pub(super) struct Channels {
 }
 
 impl Channels {
+    pub fn new(budget: ByteBudget) -> Channels {
+        Channels {
+            budget,
+            memory: InboxesMemory::default(),
+            channels: BTreeMap::new(),
+            patterns: BTreeMap::new(),
+            asked_events: Vec::new(),
+        }
+    }
+
+    pub fn new_inbox(&self, rights: ClientRights) -> Inbox {
+        let charge = self.memory.charge(0);
+        let state = InboxState { rights, messages: VecDeque::new(), charge, bytes: 0, lost: None };
+        Inbox { state: Mutex::new(state), filled: Notify::new() }
+    }
+
     /// Whether a channel or a pattern gets notifications about keys. Until a client asks for them, a pattern such as `*` belongs to
     /// a program that expects only its own messages.
     pub fn is_for_key_events(&self, name: &[u8], pattern: Option<&Glob>) -> bool {
@@ -155,27 +258,56 @@ impl Channels {
     }
 
     pub fn publish(&self, channel: &Bytes, message: &Bytes) {
-        for (pattern, inbox) in self.receivers(channel).filter(|(_, inbox)| inbox.may_read(channel)) {
-            inbox.add(push(pattern, channel, message));
-        }
+        self.deliver(channel, message, |_, inbox| inbox.may_read(channel));
     }
 
     /// Publishes an event of the server, whatever prefix a token has.
     pub fn announce(&self, channel: &Bytes, message: &Bytes, to_patterns: bool) {
-        for (pattern, inbox) in
-            self.receivers(channel).filter(|(pattern, _)| to_patterns || pattern.is_none())
-        {
-            inbox.add(push(pattern, channel, message));
-        }
+        self.deliver(channel, message, |pattern, _| to_patterns || pattern.is_none());
     }
 
     /// Publishes a notification to the clients that may read its key.
     pub fn notify(&self, channel: &Bytes, message: &Bytes, key: &[u8], event: &str) {
-        for (pattern, inbox) in self.receivers(channel) {
-            let is_wanted = |pattern: &Bytes| names_key_events(pattern) || self.was_asked_for(channel, event);
-            if pattern.is_none_or(is_wanted) && inbox.may_read(key) {
-                inbox.add(push(pattern, channel, message));
+        let is_wanted = |pattern: &Bytes| names_key_events(pattern) || self.was_asked_for(channel, event);
+        self.deliver(channel, message, |pattern, inbox| pattern.is_none_or(is_wanted) && inbox.may_read(key));
+    }
+
+    fn deliver(
+        &self,
+        channel: &Bytes,
+        message: &Bytes,
+        is_receiver: impl Fn(Option<&Bytes>, &Inbox) -> bool,
+    ) {
+        let mut last = None;
+        for (pattern, inbox) in
+            self.receivers(channel).filter(|(pattern, inbox)| is_receiver(*pattern, inbox))
+        {
+            last.take_if(|(other, _)| *other != pattern);
+            let (_, shared) =
+                last.get_or_insert_with(|| (pattern, self.share(push(pattern, channel, message))));
+            inbox.add(shared);
+        }
+        drop(last);
+        if self.memory.bytes() > self.budget.bytes_max() {
+            self.evict_slowest();
+        }
+    }
+
+    fn share(&self, reply: RedisReply) -> Arc<SharedMessage> {
+        let size = reply.size();
+        Arc::new(SharedMessage { reply, size, _charge: self.memory.charge(size + MESSAGE_BYTES) })
+    }
+
+    /// Evicts the fullest inboxes until an eighth of the memory is free, so that this search is rare.
+    fn evict_slowest(&self) {
+        let by_client: BTreeMap<_, _> = self.all().flat_map(|(.., subscribers)| subscribers).collect();
+        let mut inboxes = Vec::from_iter(by_client.into_values().map(|inbox| (inbox.waiting().1, inbox)));
+        inboxes.sort_by_key(|(bytes, _)| Reverse(*bytes));
+        for (bytes, inbox) in inboxes {
+            if bytes == 0 || self.memory.bytes() <= self.budget.bytes_max() / 8 * 7 {
+                break;
             }
+            inbox.evict();
         }
     }
 
@@ -239,6 +371,8 @@ impl Channels {
 
 fn push(pattern: Option<&Bytes>, channel: &Bytes, message: &Bytes) -> RedisReply {
     let kind = text(if pattern.is_some() { "pmessage" } else { "message" });
-    let parts = pattern.into_iter().chain([channel, message]).map(|part| RedisReply::Bulk(part.clone()));
+    // A copy does not keep the whole buffer of the publisher.
+    let copies = [channel, message].map(|part| Bytes::copy_from_slice(part));
+    let parts = pattern.cloned().into_iter().chain(copies).map(RedisReply::Bulk);
     RedisReply::Push(std::iter::once(kind).chain(parts).collect())
 }

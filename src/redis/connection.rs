@@ -25,6 +25,8 @@ const IDLE_READ_BYTES: usize = 2 << 10;
 const IDLE_AFTER: Duration = Duration::from_secs(1);
 /// Replies are written once they have this many bytes.
 const WRITE_BYTES: usize = 64 << 10;
+/// A subscriber gets about this many bytes of messages at a time. The others stay in its inbox, which shares them.
+const MESSAGES_BYTES: usize = 32 << 10;
 /// Maximum time without progress while a reply is written, while a large request arrives, or before a client authenticates.
 const PROGRESS_TIMEOUT: Duration = Duration::from_secs(30);
 /// Maximum time for which a closing connection discards input. Unread input would make the kernel drop the last reply.
@@ -92,8 +94,8 @@ pub(super) async fn serve(
         let has_more =
             session.run(&mut requests, &mut output).await || !was_known && !output.bytes.is_empty();
         input.release();
-        session.reserve_for_messages().await;
-        session.take_messages(&mut output);
+        session.reserve_for_messages(MESSAGES_BYTES).await;
+        session.take_messages(&mut output, MESSAGES_BYTES);
         session.counters.add(ClientEvent::ByteIn, std::mem::take(&mut input.received));
         session.counters.add(ClientEvent::ByteOut, output.bytes.len());
         session.room().settle(output.bytes.len());

@@ -8,9 +8,9 @@ use futures_util::future::{join_all, select_all};
 use tokio::io::{AsyncReadExt, AsyncWriteExt};
 use tokio::time::{Instant, sleep};
 
-use super::RedisService;
 use super::connection_tests::array;
 use super::tests::{Client, ask_session, service};
+use super::{RedisReply, RedisService};
 use crate::api::testbed::{Bed, BedSetup, problem};
 
 const ITEM_BYTES: usize = 300_000;
@@ -172,4 +172,46 @@ async fn a_short_command_whose_changes_exceed_the_memory_is_refused() {
     let push = format!("RPUSH jobs {} | EXISTS jobs", ["1"; 60_000].join(" "));
     let replies = ask_session(&mut service.connect(), &push).await;
     assert!(replies.starts_with("-ERR with its setting `memory`") && replies.ends_with(" :0"), "{replies}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn the_slowest_subscriber_is_disconnected_once_all_messages_fill_their_memory() {
+    let (_bed, service) = tight_node().await;
+    let mut subscribers = Vec::new();
+    for channel in ["loud", "calm", "calm", "calm"] {
+        subscribers.push(service.connect());
+        ask_session(subscribers.last_mut().unwrap(), &format!("SUBSCRIBE {channel}")).await;
+    }
+
+    for channel in ["loud", "loud", "loud", "calm", "calm", "loud"] {
+        ask_session(&mut service.connect(), &format!("PUBLISH {channel} {}", "x".repeat(50_000))).await;
+    }
+
+    let got = join_all(subscribers.iter_mut().map(|subscriber| subscriber.messages())).await;
+    assert!(matches!(&got[0][..], [RedisReply::Error(text)] if text.contains("too slowly")));
+    assert!(
+        got[1..].iter().all(|messages| matches!(messages[..], [RedisReply::Push(_), RedisReply::Push(_)]))
+    );
+}
+
+#[tokio::test(start_paused = true)]
+async fn a_subscriber_that_lags_holds_few_bytes_of_its_own_and_misses_nothing() {
+    let (bed, service) = tight_node().await;
+    bed.state.store.byte_budget().set_bytes_max(32 << 20);
+    let mut subscriber = sent(&service, "SUBSCRIBE news").await;
+    let lines = vec![format!("PUBLISH news {}", "x".repeat(3000)); 300].join(" | ");
+
+    ask_session(&mut service.connect(), &lines).await;
+    sleep(Duration::from_millis(100)).await;
+
+    assert!(bed.state.store.byte_budget().is_unused());
+    subscriber.0.read_exact(&mut vec![0; 300 * 3030]).await.unwrap();
+}
+
+#[tokio::test]
+async fn a_sort_that_exceeds_the_memory_is_refused_by_the_number_of_its_elements() {
+    let (bed, _service) = tight_node().await;
+    let sorts = async |count| bed.state.store.view(|it| it.expect_sorted(count).is_ok()).await.unwrap();
+
+    assert_eq!([sorts(262_144).await, sorts(262_145).await], [true, false]);
 }

@@ -187,7 +187,7 @@ impl RedisSession {
         let mut messages = Vec::new();
         while messages.is_empty() {
             self.wait_for_messages().await;
-            self.take_messages(&mut messages);
+            self.take_messages(&mut messages, usize::MAX);
             if messages.is_empty() && self.is_closing() {
                 messages.push(RedisReply::Error("ERR this session has ended; connect again".into()));
             }
@@ -324,17 +324,18 @@ impl RedisSession {
         }
     }
 
-    /// Waits for room for the waiting messages. Subscribers share a message until each gets its own copy.
-    pub(super) async fn reserve_for_messages(&mut self) {
-        let bytes = self.state.subscriptions.as_ref().map_or(0, |subscriptions| subscriptions.inbox.bytes());
+    /// Waits for room for the next messages. Subscribers share a message until each gets its own copy.
+    pub(super) async fn reserve_for_messages(&mut self, bytes_min: usize) {
+        let bytes = self.state.subscriptions.as_ref().map_or(0, |it| it.inbox.batch_bytes(bytes_min));
         if bytes > 0 && !self.state.room.try_reserve(bytes) {
             // After the longest wait, they go without room: no message may be missing.
             let _ = Box::pin(self.state.room.reserve(&self.shared.store, bytes)).await;
         }
     }
 
-    pub(super) fn take_messages(&mut self, sink: &mut impl ReplySink) {
-        self.state.take_messages(sink);
+    /// Takes the first messages that reach `bytes_min` together.
+    pub(super) fn take_messages(&mut self, sink: &mut impl ReplySink, bytes_min: usize) {
+        self.state.take_messages(sink, bytes_min);
     }
 }
 
@@ -413,9 +414,9 @@ impl SessionState {
     }
 
     /// Ends the session if a message is missing, or if the token was revoked.
-    fn take_messages(&mut self, sink: &mut impl ReplySink) {
+    fn take_messages(&mut self, sink: &mut impl ReplySink, bytes_min: usize) {
         let Some(subscriptions) = &self.subscriptions else { return };
-        let (mut messages, lost) = subscriptions.inbox.take();
+        let (mut messages, lost) = subscriptions.inbox.take(bytes_min);
         let mut error = lost.map(ReplyError::from);
         if let Err(revoked) = self.client().rights.allow(super::rights::NeededRight::Token) {
             (messages, error) = (Vec::new(), Some(revoked.into()));
@@ -734,7 +735,7 @@ impl<S: ReplySink> SessionRun<'_, S> {
         let replies = self.session_command(&command).await;
         if command.spec.name.contains("unsubscribe") {
             // No message of a channel may follow the end of its subscription.
-            self.state.take_messages(self.sink);
+            self.state.take_messages(self.sink, usize::MAX);
         }
         replies.into_iter().for_each(|reply| self.reply(Ok(reply)));
     }

@@ -121,7 +121,7 @@ impl RedisShared {
             blocked: Locked::default(),
             slow_log: Locked::default(),
             scans: Locked(Mutex::new(ScanCursors::new(rng.next_u32()))),
-            channels: Locked::default(),
+            channels: Locked(Mutex::new(Channels::new(store.byte_budget().clone()))),
             questions: Locked::default(),
             has_key_events: tokio::sync::Mutex::default(),
             sentinel: SentinelState::default(),

@@ -28,8 +28,14 @@ pub(super) struct Subscriptions {
 
 impl Subscriptions {
     pub fn new(shared: &Arc<RedisShared>, client: u64, rights: ClientRights) -> Subscriptions {
-        let (channels, patterns, inbox) = (BTreeSet::new(), BTreeSet::new(), Arc::new(Inbox::new(rights)));
-        Subscriptions { shared: Arc::clone(shared), client, inbox, channels, patterns }
+        let inbox = Arc::new(shared.channels.lock().new_inbox(rights));
+        Subscriptions {
+            shared: Arc::clone(shared),
+            client,
+            inbox,
+            channels: BTreeSet::new(),
+            patterns: BTreeSet::new(),
+        }
     }
 
     pub fn len(&self) -> usize {

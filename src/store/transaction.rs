@@ -57,6 +57,8 @@ const READ_BYTES_MAX: usize = 1 << 30;
 const PROGRESS_BYTES: usize = 64 << 10;
 /// The memory that one change takes until its turn is durable, however short it is on the wire: its edit, its step, its rows and its push.
 const CHANGE_BYTES: usize = 2048;
+/// The memory that an element takes while it is sorted, beside its bytes.
+const SORTED_BYTES: usize = 256;
 /// This many changes fit into the smallest budget.
 const FEW_CHANGES: usize = 16_384;
 /// Maximum number of rows that the listings of a transaction read.
@@ -249,6 +251,18 @@ impl<'a> KeyTransaction<'a> {
     /// Fails at once if a command that will make at least this many changes would fail at their end.
     pub fn expect_changes(&mut self, count: u64) -> Result<(), StoreError> {
         self.check_changes(usize::try_from(count).unwrap_or(usize::MAX)).map_err(|error| self.fail(error))
+    }
+
+    /// Fails at once if the `memory` of this node has no room to sort this many elements.
+    pub fn expect_sorted(&self, count: u64) -> Result<(), StoreError> {
+        let count_max = self.store.byte_budget().pipeline_bytes_max() / SORTED_BYTES;
+        if count <= count_max as u64 {
+            return Ok(());
+        }
+        let text = format!(
+            "with its setting `memory`, this node can sort {count_max} elements; nothing was changed"
+        );
+        Err(StoreError::new(Cause::TooLarge(count_max), text))
     }
 
     /// Fails if one transaction cannot make this many changes, on any node or within the `memory` of this one.

@@ -89,6 +89,7 @@ impl<'a> SortOptions<'a> {
             let range = from_nearer_end(len, start..end, self.is_descending);
             return Ok(in_order(&mut source, &range, self.is_descending)?.into_iter().map(item).collect());
         }
+        source.expect_sorted()?;
         let order = if kind == Set { ElementOrder::Scan } else { ElementOrder::Sorted };
         let (mut weighed, mut gathered) = (Vec::new(), GatheredBytes::default());
         for item in source.range(&ElementRange::all(order))?.into_iter().map(item) {

@@ -37,6 +37,11 @@ impl Collection<'_, '_> {
         self.transaction.expect_changes(count)
     }
 
+    /// Fails unless there is [room to sort](KeyTransaction::expect_sorted) all elements.
+    pub fn expect_sorted(&self) -> Result<(), StoreError> {
+        self.transaction.expect_sorted(self.len())
+    }
+
     /// A number that no other process has.
     pub fn writer(&self) -> u64 {
         self.transaction.writer_numbers().1
