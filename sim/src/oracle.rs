@@ -481,6 +481,7 @@ fn key_operation(request: &Request) -> Option<(&Key, KeyOperation)> {
         | Request::ListLive { .. }
         | Request::CountLive { .. }
         | Request::GetAfter { .. }
+        | Request::HistoryPiece { .. }
         | Request::Changes { .. }
         | Request::Count { .. }
         | Request::Atomic { .. }

@@ -14,7 +14,7 @@ use super::problem::Problem;
 use super::state::{ApiState, unexpected};
 use crate::explain::{AccountLine, FactsOfKey, KnownCast, RowFacts, ValueAccount, explain};
 use crate::model::{Decision, Key, MemberView, PartitionId, Reply, Request, Strategy, Version};
-use crate::store::{KeyRow, OpenPoll, VersionRole};
+use crate::store::{HistoryOutline, KeyRow, OpenPoll, VersionRole};
 use crate::text;
 
 /// The rule of a decision that further votes can change.
@@ -125,18 +125,27 @@ impl ApiState {
         if let Some(OpenPoll { leader, ballot, .. }) = polls.find(|poll| poll.key == *key) {
             decisions.insert(0, Decision { winner: leader, loser: ballot, rule: OPEN_POLL.into() });
         }
-        let (state, row) = (Arc::clone(self), self.store.whole_row(key).await?);
+        let outline = self.store.outline_to_explain(key).await?;
         let mut cast = KnownCast::new(|millis| text::time(millis).unwrap_or_default());
         for MemberView { member, .. } in self.members().await? {
             cast.add_member(member.id.as_str(), member.joined, member.origin);
         }
-        cast.learn_origins(row.versions());
-        self.store.heavy(move |_| Ok(state.explained(&row, &decisions, &cast))).await?
+        cast.learn_origins(outline.row.versions());
+        let state = Arc::clone(self);
+        self.store.heavy(move |_| Ok(state.explained(&outline, &decisions, &cast))).await?
     }
 
-    fn explained(&self, row: &KeyRow, decisions: &[Decision], cast: &KnownCast) -> Result<Response, Problem> {
+    fn explained(
+        &self,
+        outline: &HistoryOutline,
+        decisions: &[Decision],
+        cast: &KnownCast,
+    ) -> Result<Response, Problem> {
+        let HistoryOutline { row, unread } = outline;
         let KeyRow { key, policy, .. } = row;
-        let rows = [(key.clone(), RowFacts::of_node(row.versions().to_vec(), decisions))].into();
+        // The old edits of a history make no difference to its value.
+        let held = row.versions().iter().filter(|version| !unread.contains(version.dot)).cloned().collect();
+        let rows = [(key.clone(), RowFacts::of_node(held, decisions))].into();
         let mut account =
             explain(&FactsOfKey { key: key.clone(), policy: *policy, millis: row.millis, rows }, None, cast);
         if row.is_corrupt() {
@@ -149,7 +158,7 @@ impl ApiState {
             node: self.app.info.id.as_str().to_owned(),
             policy: policy.name(),
             strategy: policy.strategy().map(Strategy::name),
-            versions: explain_versions(row, cast),
+            versions: explain_versions(outline, cast),
             decisions: decisions.iter().map(|decision| ExplainedDecision::of(decision, cast)).collect(),
             partition: Some(self.store.partition_of(key))
                 .filter(|it| *it != PartitionId::UNPLACED)
@@ -161,13 +170,16 @@ impl ApiState {
     }
 }
 
-fn explain_versions(row: &KeyRow, cast: &KnownCast) -> Vec<ExplainedVersion> {
+fn explain_versions(
+    HistoryOutline { row, unread }: &HistoryOutline,
+    cast: &KnownCast,
+) -> Vec<ExplainedVersion> {
     let explain = |(version, VersionRole { fate, replaces }): (&Version, VersionRole)| ExplainedVersion {
         version: StoredVersion::of(version, cast),
         fate,
         replaces,
     };
-    row.versions().iter().zip(row.roles()).map(explain).collect()
+    row.versions().iter().zip(row.roles(unread)).map(explain).collect()
 }
 
 #[cfg(test)]

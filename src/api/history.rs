@@ -146,7 +146,7 @@ impl ApiState {
         let need = match question {
             HistoryQuestion::Heads => HistoryNeed::Steps(0),
             HistoryQuestion::Versions { limit } => HistoryNeed::Steps(limit),
-            HistoryQuestion::At(_) => HistoryNeed::Values,
+            HistoryQuestion::At(id) => HistoryNeed::ValueAt(id),
         };
         let answer = self
             .store
@@ -177,7 +177,7 @@ impl ApiState {
             }),
             HistoryQuestion::At(id) => {
                 let missing = format!("{key} has no value at transaction {}", hex(id));
-                let version = history.at(id).ok_or_else(|| Problem::new(Code::NotFound, missing))?;
+                let version = history.earlier_value().ok_or_else(|| Problem::new(Code::NotFound, missing))?;
                 self.value_response(version.uuid(), version, false, Default::default())
             }
         })

@@ -22,6 +22,7 @@ use super::state::ApiState;
 use super::tags::Tags;
 use super::write::WriteParams;
 use super::written::WrittenVersion;
+use crate::http::server::counted_in;
 use crate::model::{Ack, Condition, Key, Lifetime, Request, VersionId, row};
 use crate::store::{Grant, LiveValues, TTL_MAX, TokenScope, written};
 
@@ -164,6 +165,10 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
     let if_match = Tags::read(request.headers(), &IF_MATCH)?;
     let if_none_match = Tags::read(request.headers(), &IF_NONE_MATCH)?;
 
+    let room = match state.store.policy(&key).has_causality_tokens() {
+        true => Box::pin(state.store.room_for_siblings(&key)).await?,
+        false => None,
+    };
     let LiveValues { versions: mut live, token } = match state.store.read(&key, quorum).await {
         Ok(found) => found,
         Err(error) => return Err(Box::pin(with_directions(&state.store, &key, error)).await),
@@ -187,7 +192,11 @@ async fn read_key(state: &Arc<ApiState>, request: &mut HttpRequest) -> Result<Re
                 _ if has_it => (StatusCode::NOT_MODIFIED, [(ETAG, etag(tag))]).into_response(),
                 last => {
                     live.push(last);
-                    siblings::response(request.headers(), &live, tag, context.as_ref())
+                    let response = siblings::response(request.headers(), live, tag, context.as_ref());
+                    match room {
+                        Some(room) => counted_in(response, room),
+                        None => response,
+                    }
                 }
             }
         }

@@ -20,12 +20,22 @@ pub(crate) use super::restore_summary::RestoreSummary;
 use super::state::ApiState;
 use super::transfer::{BodyLines, ExportedKey};
 use crate::model::{Condition, Version};
-use crate::store::{self, KeyRow, Store, StoreError, TTL_MAX};
+use crate::store::{self, HeldBytes, KeyRow, Store, StoreError, TTL_MAX};
 
 /// Maximum number of keys that are written at once.
 const PART_KEYS_MAX: usize = 256;
 /// A part is complete once its lines have this many bytes.
 const PART_BYTES: usize = 2 << 20;
+/// Maximum size of a line, because its value depends on all its versions. The most siblings fit in Base64.
+const LINE_BYTES_MAX: usize = 48 << 20;
+
+/// A line with all its pieces.
+struct RestoredLine {
+    number: u64,
+    bytes: usize,
+    /// `None` for an empty line.
+    exported: Option<ExportedKey>,
+}
 
 /// `POST /restore?overwrite=&partial=`: an error names its line or key. Other keys may have been written by then.
 pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -> Result<Response, Problem> {
@@ -35,16 +45,15 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
     let may_be_partial = params.switch("partial")?;
     let mut ends = ExportEnds::default();
     let (mut lines, mut formats) = (BodyLines::new(body), ImportFormats::default());
-    let (mut summary, mut part, mut bytes, mut number) = (RestoreSummary::default(), Vec::new(), 0, 0_u64);
+    let mut summary = RestoreSummary::default();
+    let mut part = Vec::new();
+    let mut bytes = 0;
     let mut collections = CollectionRestore::new(overwrites);
-    while let Some(line) = lines.next().await? {
-        number += 1;
-        let line = crate::text::without_mark(&line);
-        if line.iter().all(u8::is_ascii_whitespace) {
-            continue;
-        }
+    let room = state.store.byte_budget().hold();
+    while let Some(line) = whole_line(&mut lines, &room).await? {
+        let number = line.number;
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {number}: {what}"));
-        let exported: ExportedKey = serde_json::from_slice(line).map_err(|error| bad(error.to_string()))?;
+        let Some(exported) = line.exported else { continue };
         exported.count_marks(&mut ends);
         let record = exported.into_record(&state.store, &mut formats).map_err(bad)?;
         let row = KeyRow::of(record, &state.app.info.policies, state.store.now().0);
@@ -58,17 +67,47 @@ pub async fn restore(State(state): State<Arc<ApiState>>, request: HttpRequest) -
         }
         collections.add(&state.store, &row, &mut summary).await?;
         part.push(row);
-        bytes += line.len();
+        bytes += line.bytes;
         if part.len() >= PART_KEYS_MAX || bytes >= PART_BYTES {
             write_part(&state, std::mem::take(&mut part), overwrites, &mut summary).await?;
             collections.flush(&state.store, false, &mut summary).await?;
             bytes = 0;
+            room.set(0);
         }
     }
     write_part(&state, part, overwrites, &mut summary).await?;
     collections.flush(&state.store, true, &mut summary).await?;
     ends.check(may_be_partial)?;
     Ok(json(&summary))
+}
+
+/// The next line. One with several pieces takes `room`.
+async fn whole_line(lines: &mut BodyLines, room: &HeldBytes) -> Result<Option<RestoredLine>, Problem> {
+    let mut line = RestoredLine { number: 0, bytes: 0, exported: None };
+    while let Some(piece) = lines.next().await? {
+        line.number = piece.number;
+        line.bytes += piece.bytes.len();
+        if line.bytes > LINE_BYTES_MAX {
+            let detail = format!(
+                "line {} has more than 48 MiB; import such a history, or restore it from a backup with `reknit restore`",
+                line.number
+            );
+            return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(LINE_BYTES_MAX as u64));
+        }
+        let is_last = piece.is_last;
+        if !is_last {
+            room.resize(line.bytes).await;
+        }
+        let bad = |what| Problem::new(Code::BadBody, format!("line {}: {what}", line.number));
+        match (&mut line.exported, piece.parse().map_err(bad)?) {
+            (Some(earlier), Some(later)) => earlier.append(later),
+            (exported, parsed) => *exported = parsed,
+        }
+        if is_last {
+            return Ok(Some(line));
+        }
+    }
+    Ok(None)
 }
 
 /// Writes the plain values among some rows.

@@ -1,12 +1,11 @@
 //! The answer to a read of concurrent values (policy `siblings`): 409 with all of them.
 
-use axum::body::Body;
 use axum::http::header::{ACCEPT, CACHE_CONTROL, CONTENT_TYPE, ETAG, X_CONTENT_TYPE_OPTIONS};
 use axum::http::{HeaderMap, HeaderName, HeaderValue, StatusCode};
 use axum::response::{IntoResponse, Response};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use bytes::BytesMut;
+use bytes::Bytes;
 use schemars::JsonSchema;
 use serde::Serialize;
 use serde_json::value::RawValue;
@@ -14,6 +13,7 @@ use uuid::Uuid;
 
 use super::media;
 use super::problem::{Code, CompleteBody};
+use crate::http::server::body_of_parts;
 use crate::model::Version;
 
 /// The number of values in a 409.
@@ -23,21 +23,27 @@ const TIMESTAMP: &str = "X-Reknit-Timestamp";
 
 /// All concurrent values of a key, as `multipart/mixed` or as JSON if the client asks for it. `tag`
 /// identifies the set.
-pub fn response(headers: &HeaderMap, live: &[Version], tag: Uuid, context: Option<&HeaderValue>) -> Response {
+pub fn response(
+    headers: &HeaderMap,
+    live: Vec<Version>,
+    tag: Uuid,
+    context: Option<&HeaderValue>,
+) -> Response {
     let accepts = headers.get_all(ACCEPT).iter().filter_map(|accept| accept.to_str().ok());
-    let (content_type, body) = if prefers_json(accepts) {
+    let count = live.len();
+    let (content_type, parts) = if prefers_json(accepts) {
         let context = context.and_then(|context| context.to_str().ok());
-        (media::JSON.to_owned(), Body::from(json(live, tag, context)))
+        (media::JSON.to_owned(), json(live, tag, context))
     } else {
-        let boundary = boundary(live, tag);
-        (format!("multipart/mixed; boundary={boundary}"), Body::from(multipart(live, &boundary).freeze()))
+        let boundary = boundary(&live, tag);
+        (format!("multipart/mixed; boundary={boundary}"), multipart(live, &boundary))
     };
-    let mut response = (StatusCode::CONFLICT, body).into_response();
+    let mut response = (StatusCode::CONFLICT, body_of_parts(parts)).into_response();
     let own = |text: &str| HeaderValue::from_str(text).expect("the text is plain ASCII");
     let headers = response.headers_mut();
     headers.insert(CONTENT_TYPE, own(&content_type));
     headers.insert(ETAG, own(&format!("\"{tag}\"")));
-    headers.insert(SIBLINGS, HeaderValue::from(live.len()));
+    headers.insert(SIBLINGS, HeaderValue::from(count));
     headers.insert(CACHE_CONTROL, HeaderValue::from_static("no-cache"));
     headers.insert(X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
     response.extensions_mut().insert(CompleteBody);
@@ -57,29 +63,26 @@ fn prefers_json<'a>(accepts: impl Iterator<Item = &'a str>) -> bool {
 /// A boundary that does not occur in any value.
 fn boundary(live: &[Version], tag: Uuid) -> String {
     let occurs = |boundary: &str| {
-        let contains = |value: &[u8]| value.windows(boundary.len()).any(|part| part == boundary.as_bytes());
-        live.iter().any(|version| contains(&version.value))
+        live.iter().any(|version| memchr::memmem::find(&version.value, boundary.as_bytes()).is_some())
     };
     let mut names = (0_u32..).map(|attempt| format!("reknit-{}-{attempt}", tag.simple()));
     names.find(|boundary| !occurs(boundary)).expect("values are finite")
 }
 
-fn multipart(live: &[Version], boundary: &str) -> BytesMut {
-    let mut out = BytesMut::new();
+fn multipart(live: Vec<Version>, boundary: &str) -> Vec<Bytes> {
+    let mut parts = Vec::new();
     for version in live {
         let head = format!(
             "--{boundary}\r\nContent-Type: {}\r\nContent-Length: {}\r\nETag: \"{}\"\r\n{TIMESTAMP}: {}\r\n\r\n",
-            media::header(version),
+            media::header(&version),
             version.value.len(),
             version.uuid(),
             version.stamp.millis
         );
-        out.extend_from_slice(head.as_bytes());
-        out.extend_from_slice(&version.value);
-        out.extend_from_slice(b"\r\n");
+        parts.extend([head.into(), version.value, Bytes::from_static(b"\r\n")]);
     }
-    out.extend_from_slice(format!("--{boundary}--\r\n").as_bytes());
-    out
+    parts.push(format!("--{boundary}--\r\n").into());
+    parts
 }
 
 /// A problem document with all concurrent values of a key.
@@ -124,7 +127,9 @@ impl SiblingValue<'_> {
     }
 }
 
-fn json(live: &[Version], tag: Uuid, context: Option<&str>) -> Vec<u8> {
+/// The parts of a [`SiblingsDocument`]. Each value is freed once it is encoded.
+fn json(live: Vec<Version>, tag: Uuid, context: Option<&str>) -> Vec<Bytes> {
+    const END: &[u8] = b"]}";
     let code = Code::Siblings;
     let document = SiblingsDocument {
         r#type: format!("urn:reknit:problem:{}", code.name()),
@@ -138,9 +143,19 @@ fn json(live: &[Version], tag: Uuid, context: Option<&str>) -> Vec<u8> {
         retryable: false,
         etag: format!("\"{tag}\""),
         context,
-        siblings: live.iter().map(SiblingValue::of).collect(),
+        siblings: Vec::new(),
     };
-    serde_json::to_vec(&document).expect("our structs serialize")
+    let mut head = serde_json::to_vec(&document).expect("our structs serialize");
+    head.truncate(head.len() - END.len());
+    let mut parts = vec![Bytes::from(head)];
+    for (at, version) in live.into_iter().enumerate() {
+        let mut part = Vec::with_capacity(version.value.len() / 3 * 4 + 512);
+        part.extend((at > 0).then_some(b','));
+        serde_json::to_writer(&mut part, &SiblingValue::of(&version)).expect("our structs serialize");
+        parts.push(part.into());
+    }
+    parts.push(Bytes::from_static(END));
+    parts
 }
 
 #[cfg(test)]

@@ -213,3 +213,34 @@ async fn equal_values_are_no_conflict_and_their_tag_replaces_all() {
     assert_eq!(bed.send("PUT /kv/cart/1", &headers, "blue").await.status, 200);
     assert_eq!(get(&bed, "cart/1").await.text(), "blue");
 }
+
+#[tokio::test(start_paused = true)]
+async fn readers_and_exports_of_many_large_siblings_wait_for_each_other() {
+    use std::time::Duration;
+
+    use axum::body::{Body, to_bytes};
+    use axum::extract::Request;
+    if crate::api::testbed::placed::holds_data() == Some(false) {
+        // Such a row fits into no message.
+        return;
+    }
+    let bed = bed();
+    for letter in ["a", "b", "c", "d"] {
+        put(&bed, "cart/1", &letter.repeat(700_000), "").await;
+    }
+    bed.state.store.byte_budget().set_bytes_max(1 << 20);
+
+    for (path, status) in [("/kv/cart/1", 409), ("/export", 200)] {
+        let ask = || bed.respond(Request::get(path).body(Body::empty()).unwrap());
+        let first = ask().await;
+        let mut second = Box::pin(ask());
+        assert!(tokio::time::timeout(Duration::from_secs(5), &mut second).await.is_err(), "{path}");
+
+        let whole = to_bytes(first.into_body(), usize::MAX).await.unwrap().to_vec();
+        let second = second.await;
+
+        assert_eq!(second.status(), status);
+        assert!(whole.len() > 2_800_000 && to_bytes(second.into_body(), usize::MAX).await.unwrap() == whole);
+    }
+    assert!(bed.state.store.byte_budget().is_unused());
+}

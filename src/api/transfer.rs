@@ -15,11 +15,12 @@ use axum::http::header::CONTENT_TYPE;
 use axum::response::{IntoResponse, Response};
 use base64::Engine;
 use base64::engine::general_purpose::STANDARD;
-use bytes::{Bytes, BytesMut};
+use bytes::Bytes;
 use http_body_util::BodyExt;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+use super::export_cut::cut_off_versions;
 use super::export_ends::{ExportEnds, ExportMarker};
 use super::export_format::{EXPORT_FORMAT, ImportFormats};
 use super::level::LevelDocument;
@@ -36,7 +37,7 @@ use crate::store::{self, ExportPiece, ExportRest, OrphanPosition, Store};
 
 /// A part of an export is complete once it has this many bytes.
 const CHUNK_BYTES: usize = 256 << 10;
-/// Longest line of an import, in bytes: the largest value with every byte escaped.
+/// A longer line of an import is cut between its versions. The largest value fits, with every byte escaped.
 const LINE_BYTES_MAX: usize = 8 << 20;
 /// Maximum number of versions that the node gets at once during an import.
 const PART_VERSIONS_MAX: usize = 256;
@@ -109,6 +110,11 @@ impl ExportedKey {
         for version in &self.versions {
             ends.count(version.begins_export, version.ends_export);
         }
+    }
+
+    /// Adds a further piece of the same line.
+    pub(super) fn append(&mut self, later: ExportedKey) {
+        self.versions.extend(later.versions);
     }
 
     /// The key with its versions in the current format.
@@ -342,14 +348,11 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
     let mut origins = ImportOrigins { known: state.store.seen().await?, new: BTreeSet::new() };
     let mut formats = ImportFormats::default();
     let mut level = ClusterLevel::OLDEST;
-    while let Some(line) = lines.next().await? {
-        summary.lines += 1;
-        let line = line.slice_ref(crate::text::without_mark(&line));
-        if line.iter().all(u8::is_ascii_whitespace) {
-            continue;
-        }
+    while let Some(piece) = lines.next().await? {
+        summary.lines = piece.number;
+        let is_whole = piece.is_first && piece.is_last;
         let bad = |what: String| Problem::new(Code::BadBody, format!("line {}: {what}", summary.lines));
-        let line: ExportedKey = serde_json::from_slice(&line).map_err(|error| bad(error.to_string()))?;
+        let Some(line) = piece.parse().map_err(bad)? else { continue };
         line.count_marks(&mut ends);
         let key = exported_key(&line.key).map_err(|error| bad(error.to_string()))?;
         let mut versions = Vec::new();
@@ -375,7 +378,7 @@ pub async fn import(State(state): State<Arc<ApiState>>, request: HttpRequest) ->
             part.bytes += version.value.len();
             versions.push(version);
         }
-        if let Some(misfit) = store::misfit_of_import(&state.app.info.policies, &key, &versions) {
+        if let Some(misfit) = store::misfit_of_import(&state.app.info.policies, &key, &versions, is_whole) {
             let needed = misfit.needed();
             return Err(bad(format!(
                 "{misfit}; give it the policy {needed} on all nodes, and repeat the import"
@@ -447,17 +450,47 @@ impl ApiState {
 pub(super) struct BodyLines {
     body: Body,
     /// The beginning of an incomplete line.
-    bytes: BytesMut,
-    complete: VecDeque<Bytes>,
+    bytes: Vec<u8>,
+    /// Whether a piece of that line has been cut off.
+    is_cut: bool,
+    /// The number of complete lines.
+    count: u64,
+    complete: VecDeque<LinePiece>,
     is_over: bool,
+}
+
+/// A line, or some versions of a long one as an object of their own.
+pub(super) struct LinePiece {
+    pub bytes: Vec<u8>,
+    /// The first line has 1.
+    pub number: u64,
+    pub is_first: bool,
+    pub is_last: bool,
+}
+
+impl LinePiece {
+    /// `None` for an empty line.
+    pub(super) fn parse(self) -> Result<Option<ExportedKey>, String> {
+        match crate::text::without_mark(&self.bytes) {
+            line if line.iter().all(u8::is_ascii_whitespace) => Ok(None),
+            line => serde_json::from_slice(line).map(Some).map_err(|error| error.to_string()),
+        }
+    }
 }
 
 impl BodyLines {
     pub(super) fn new(body: Body) -> BodyLines {
-        BodyLines { body, bytes: BytesMut::new(), complete: VecDeque::new(), is_over: false }
+        BodyLines {
+            body,
+            bytes: Vec::new(),
+            is_cut: false,
+            count: 0,
+            complete: VecDeque::new(),
+            is_over: false,
+        }
     }
 
-    pub(super) async fn next(&mut self) -> Result<Option<Bytes>, Problem> {
+    pub(super) async fn next(&mut self) -> Result<Option<LinePiece>, Problem> {
         while self.complete.is_empty() && !self.is_over {
             let frame = tokio::time::timeout(IDLE_TIMEOUT, self.body.frame()).await;
             let frame = frame.map_err(|_| {
@@ -468,7 +501,7 @@ impl BodyLines {
                 None => {
                     self.is_over = true;
                     if !self.bytes.is_empty() {
-                        self.complete.push_back(self.bytes.split().freeze());
+                        self.end_line();
                     }
                 }
                 Some(Ok(frame)) => self.add(&frame.into_data().unwrap_or_default())?,
@@ -480,19 +513,41 @@ impl BodyLines {
         Ok(self.complete.pop_front())
     }
 
-    fn add(&mut self, data: &[u8]) -> Result<(), Problem> {
-        let mut rest = data;
-        while let Some(at) = rest.iter().position(|byte| *byte == b'\n') {
-            self.bytes.extend_from_slice(&rest[..at]);
-            self.complete.push_back(self.bytes.split().freeze());
-            rest = &rest[at + 1..];
+    fn add(&mut self, mut data: &[u8]) -> Result<(), Problem> {
+        while let Some(at) = memchr::memchr(b'\n', data) {
+            self.bytes.extend_from_slice(&data[..at]);
+            self.end_line();
+            data = &data[at + 1..];
         }
-        self.bytes.extend_from_slice(rest);
+        self.bytes.extend_from_slice(data);
         if self.bytes.len() > LINE_BYTES_MAX {
-            let detail = format!("a line of the import has more than {LINE_BYTES_MAX} bytes");
-            return Err(Problem::new(Code::ValueTooLarge, detail).with_limit(LINE_BYTES_MAX as u64));
+            let detail = format!(
+                "line {} has more than {LINE_BYTES_MAX} bytes in one version, or before its `key` and `versions`",
+                self.count + 1
+            );
+            let too_long = || Problem::new(Code::ValueTooLarge, detail).with_limit(LINE_BYTES_MAX as u64);
+            let bytes = cut_off_versions(&mut self.bytes).ok_or_else(too_long)?;
+            self.complete.push_back(LinePiece {
+                bytes,
+                number: self.count + 1,
+                is_first: !self.is_cut,
+                is_last: false,
+            });
+            self.is_cut = true;
         }
         Ok(())
+    }
+
+    fn end_line(&mut self) {
+        self.count += 1;
+        let bytes = std::mem::take(&mut self.bytes);
+        self.complete.push_back(LinePiece {
+            bytes,
+            number: self.count,
+            is_first: !self.is_cut,
+            is_last: true,
+        });
+        self.is_cut = false;
     }
 }
 

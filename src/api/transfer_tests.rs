@@ -153,10 +153,6 @@ async fn a_long_history_is_one_line_that_leaves_in_small_parts() {
         setup.settings.policies = history_policies();
         setup.start()
     };
-    if crate::api::testbed::placed::holds_data() == Some(false) {
-        // Another node sends a row as a whole.
-        return;
-    }
     let from = bed();
     let put = format!("PUT /kv/{DOCUMENT_PATH}");
     for number in 0..70 {
@@ -185,5 +181,36 @@ async fn a_long_history_is_one_line_that_leaves_in_small_parts() {
         assert!(versions.iter().map(|version| version.value.clone()).eq((0..70).map(document)));
         assert_eq!(["begins_export", "ends_export"].map(|mark| lines.matches(mark).count()), [1, 1]);
         assert_eq!(import(&bed(), &lines).await["stored"], 70 + others.len());
+    }
+}
+
+#[tokio::test]
+async fn a_line_above_the_limit_is_imported_and_restored_in_pieces() {
+    use crate::model::{Policies, Policy};
+    let bed = |policy| {
+        let mut setup = BedSetup::new();
+        setup.settings.policies = Policies::new([(b"k".to_vec(), policy)]).unwrap();
+        setup.start()
+    };
+    if crate::api::testbed::placed::holds_data() == Some(false) {
+        // Such siblings fit into no message.
+        return;
+    }
+    let from = bed(Policy::Siblings);
+    for letter in b'a'..b'k' {
+        from.send("PUT /kv/k", &[("content-type", "text/plain")], vec![letter; 1_000_000]).await;
+    }
+    let lines = export(&from).await;
+    let send = async |to: &Bed, path: &str| {
+        let frames = Vec::from_iter(lines.as_bytes().chunks(100_000).map(Bytes::copy_from_slice));
+        let body = crate::http::server::body_of_parts(frames);
+        to.respond(HttpRequest::post(path).body(body).unwrap()).await.status().as_u16()
+    };
+
+    for path in ["/import", "/restore"] {
+        let to = bed(Policy::Siblings);
+        assert_eq!(send(&to, path).await, 200, "{path}");
+        assert_eq!(to.ask("GET /kv/k").await.header("x-reknit-siblings"), "10", "{path}");
+        assert_eq!(send(&bed(Policy::Lww), path).await, 400, "{path}");
     }
 }

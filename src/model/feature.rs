@@ -27,6 +27,8 @@ pub(crate) enum Feature {
     KeptPlaces,
     /// A read of several nodes does not fetch the large values that its node has.
     SparingReads,
+    /// A listing has only the recent edits of a history. The old ones travel in pieces, on request.
+    HistoryPieces,
 }
 
 impl Feature {
@@ -43,7 +45,8 @@ impl Feature {
             | Feature::Revocations
             | Feature::StoredDepartures
             | Feature::KeptPlaces
-            | Feature::SparingReads => ClusterLevel::ELEVENTH,
+            | Feature::SparingReads
+            | Feature::HistoryPieces => ClusterLevel::ELEVENTH,
         }
     }
 }

@@ -274,6 +274,16 @@ pub enum Request {
         /// Writes to the partition of the key.
         writes: Vec<Dot>,
     },
+    /// Reads the next versions of a history in dot order, among them the old edits that [`Request::List`] leaves out. The reply has one
+    /// record. Below cluster level 11, it has none, because a listing has all edits there.
+    HistoryPiece {
+        /// The key.
+        key: Key,
+        /// The piece begins after this dot.
+        after: Option<Dot>,
+        /// If not, the piece has only old edits, and their values may be empty.
+        has_values: bool,
+    },
     // A variant that travels between nodes must stand above the skipped ones: only the encoder counts these.
     /// Keeps a cursor of changes that is too long for its client.
     #[serde(skip)]

@@ -75,7 +75,9 @@ impl Request {
             }
             Request::Get { key } => on(key, Reads),
             Request::Read { key, asked, timeout } => on(key, Reads).waiting(*asked, *timeout),
-            Request::GetAfter { key, .. } | Request::Explain { key } => on(key, Inspects),
+            Request::GetAfter { key, .. } | Request::HistoryPiece { key, .. } | Request::Explain { key } => {
+                on(key, Inspects)
+            }
             Request::Atomic { steps } => RequestForm::of(RequestTarget::Steps(steps)),
             Request::Import { entries } => RequestForm::of(RequestTarget::Entries(entries)),
             Request::List { .. }

@@ -98,6 +98,9 @@ impl<S: Storage> Node<S> {
             }
             Request::Import { entries } => self.on_import(id, &entries)?,
             Request::List { query, .. } | Request::ListLive { query, .. } => self.on_list(id, &query)?,
+            Request::HistoryPiece { key, after, has_values } => {
+                self.cx.out.reply(id, scan::history_piece(&self.cx.store, key, after, has_values)?);
+            }
             Request::Changes { after, keys_max, bytes_max, .. } => {
                 let bounds = StepBounds { keys_max: keys_max as usize, bytes_max: bytes_max as usize };
                 self.on_changes(id, &after, bounds)?;

@@ -205,6 +205,7 @@ impl<R: ProcedureRows + ?Sized> TurnReader for FallibleReader<'_, R> {
                 folds_at: Some(self.clock.own),
                 ..RecordNeed::ALL
             },
+            false,
         );
         let (records, _) = found.map_err(|error| self.failure.set(Some(error))).ok()?;
         Some(records.into_iter().map(|record| (record.key, record.versions)).collect())

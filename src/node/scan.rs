@@ -5,11 +5,11 @@ use std::ops::Bound;
 use bytes::Bytes;
 
 use crate::collections;
-use crate::model::{Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Status};
+use crate::model::{Dot, Key, KeyRecord, PartitionChanges, PartitionId, RecordQuery, Reply, Status, Version};
 use crate::protocol::changes::{self, ChangeCursor, FollowedKeys, Look, StepBounds};
 use crate::storage::rows::merged_walk::{self, MergedQuery, MergedWalk};
 use crate::storage::rows::walk::RecordNeed;
-use crate::storage::rows::{self, Record};
+use crate::storage::rows::{self, PieceEnd, Record, RowOutline};
 use crate::storage::{Read, StorageError};
 
 /// Maximum size of the records in a reply, unless the first one alone is larger. Either fits into a message.
@@ -22,16 +22,16 @@ const DAMAGED_MAX: usize = 100;
 /// # Errors
 /// The disk is broken.
 pub fn records(store: &dyn Read, query: &RecordQuery) -> Result<(Vec<KeyRecord>, bool), StorageError> {
-    needed_records(store, &[PartitionId::UNPLACED], query, RecordNeed::ALL)
+    needed_records(store, &[PartitionId::UNPLACED], query, RecordNeed::ALL, true)
 }
 
-/// Like [`records`], for the rows of these partitions in `store`. It may leave out what the reader does not need: only a reader of all
-/// rows gets the old edits of histories.
+/// Like [`records`], for the rows of these partitions in `store`. It may leave out what the reader does not need.
 pub(crate) fn needed_records(
     store: &dyn Read,
     partitions: &[PartitionId],
     query: &RecordQuery,
     need: RecordNeed,
+    has_old_edits: bool,
 ) -> Result<(Vec<KeyRecord>, bool), StorageError> {
     let limit = query.limit as usize;
     let range = (query.from.as_ref().map(Bytes::as_ref), query.to.as_ref().map(Bytes::as_ref));
@@ -42,7 +42,7 @@ pub(crate) fn needed_records(
     while found.len() < limit {
         let Some((key, record, store)) = rows.next_record()? else { return Ok((found, true)) };
         let mut record = collections::fill_head(store, &key, record, need.folds_at.unwrap_or(0))?;
-        if need == RecordNeed::ALL && record.versions().len() > 1 && rows::has_shelf(store, &key)? {
+        if has_old_edits && record.versions().len() > 1 && rows::has_shelf(store, &key)? {
             record = rows::record(store, &key)?;
         }
         let is_dead = |now| matches!(record.versions(), [only] if !only.is_live_at(now));
@@ -57,6 +57,41 @@ pub(crate) fn needed_records(
         found.push(key_record(key, record));
     }
     Ok((found, false))
+}
+
+/// Answers [`Request::HistoryPiece`](crate::model::Request::HistoryPiece). The reply fits into a message.
+pub(crate) fn history_piece(
+    store: &dyn Read,
+    key: Key,
+    after: Option<Dot>,
+    has_values: bool,
+) -> Result<Reply, StorageError> {
+    let mut piece = Vec::new();
+    let mut bytes = 0;
+    let mut is_full_with = |version: Version| {
+        bytes += changes::weight(&key, std::slice::from_ref(&version));
+        let is_full = bytes > BYTES_MAX && !piece.is_empty();
+        if !is_full {
+            piece.push(version);
+        }
+        is_full
+    };
+    let end = if has_values {
+        rows::visit_versions(store, &key, after, |_| true, is_full_with)?
+    } else if let Some(RowOutline { row, shelved }) = rows::outline(store, &key)? {
+        let mut old = row.versions.into_iter().filter(|it| Some(it.dot) > after && shelved.contains(it.dot));
+        let full_at = old.find_map(|version| {
+            let dot = version.dot;
+            is_full_with(version).then_some(dot)
+        });
+        full_at.map_or(PieceEnd::Complete, PieceEnd::Full)
+    } else if rows::recent(store, &key)? == Record::Absent {
+        PieceEnd::Complete
+    } else {
+        PieceEnd::Corrupt
+    };
+    let record = KeyRecord { key, versions: (end != PieceEnd::Corrupt).then_some(piece) };
+    Ok(Reply::Records { records: vec![record], is_complete: end == PieceEnd::Complete, unserved: Vec::new() })
 }
 
 /// Reads the changes of a partition after an encoded cursor. `store` contains its rows. Without keys, returns a cursor for

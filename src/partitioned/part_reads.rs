@@ -3,7 +3,7 @@
 use super::spreading::Recipient;
 use super::{PartitionedNode, change_filter, replies};
 use crate::collections;
-use crate::model::{Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
+use crate::model::{Feature, Mode, PartitionId, RecordQuery, Refusal, Reply, Request};
 use crate::node::{Node, scan};
 use crate::protocol::changes::{FollowedKeys, StepBounds};
 use crate::protocol::conflict::view;
@@ -103,7 +103,9 @@ impl<S: Storage> PartitionedNode<S> {
         query: &RecordQuery,
         need: RecordNeed,
     ) -> Result<Reply, StorageError> {
-        let (records, is_complete) = scan::needed_records(self.store(), partitions, query, need)?;
+        let has_old_edits = need == RecordNeed::ALL && !self.cluster_level().has(Feature::HistoryPieces);
+        let (records, is_complete) =
+            scan::needed_records(self.store(), partitions, query, need, has_old_edits)?;
         Ok(Reply::Records { records, is_complete, unserved: Vec::new() })
     }
 

@@ -13,8 +13,8 @@ use super::spreading::{
 };
 use super::upkeep_timers::Upkeep;
 use crate::model::{
-    Ack, Entry, Instant, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply, Request, RequestId,
-    RequestTarget, Timing,
+    Ack, Entry, Feature, Instant, MemberState, Mode, NodeId, Now, PartitionId, Refusal, Reply, Request,
+    RequestId, RequestTarget, Timing,
 };
 use crate::node::procedure::ProcedureRows;
 use crate::node::{Input, Output};
@@ -50,6 +50,12 @@ impl<S: Storage> PartitionedNode<S> {
         }
         if let Request::GetAfter { key, writes } = request {
             return self.get_after(now, recipient, key, writes);
+        }
+        if matches!(request, Request::HistoryPiece { .. })
+            && !self.cluster_level().has(Feature::HistoryPieces)
+        {
+            let none = Reply::Records { records: Vec::new(), is_complete: true, unserved: Vec::new() };
+            return self.answer(now, recipient, none);
         }
         if let Some(key) = request.key() {
             let partition = self.own.placement.partition_of(key.as_bytes());

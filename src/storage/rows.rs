@@ -411,6 +411,24 @@ fn listed(store: &(impl Read + ?Sized), key: &Key, dots: Vec<Dot>) -> Result<Rec
     Ok(Record::Row(row))
 }
 
+/// The stored size of the siblings of a key, until it reaches `enough`. It holds one at a time. A key with a single version has 0.
+pub(crate) fn size_apart(
+    store: &(impl Read + ?Sized),
+    key: &Key,
+    enough: usize,
+) -> Result<usize, StorageError> {
+    let index =
+        store.get(Table::Records, key.as_bytes())?.filter(|bytes| bytes.first() == Some(&FORMAT_INDEX));
+    let mut size = 0;
+    for dot in index.and_then(|bytes| decode_index(key, &bytes.into())).unwrap_or_default() {
+        if size >= enough {
+            break;
+        }
+        size += store.get(Table::Versions, &place_apart(key, dot))?.map_or(0, |bytes| bytes.len());
+    }
+    Ok(size)
+}
+
 /// Reads a version from [`Table::Versions`]; `None` if it is not there or corrupt.
 pub(crate) fn version_apart(
     store: &(impl Read + ?Sized),

@@ -1,18 +1,19 @@
 //! The history of a key under policy `history`: its transactions, and earlier values.
 
 use std::collections::{BTreeMap, BTreeSet};
+use std::sync::Arc;
 
 use uuid::Uuid;
 
 use super::error::StoreError;
+use super::old_edits::HistoryOutline;
 use super::state::Store;
 use crate::model::{
     Causality, Dot, DotSet, EditKind, Key, Parent, Refusal, Strategy, TransactionId, Version, WallTime,
 };
 use crate::protocol::conflict::history::{self, Dag, Transaction, View};
 use crate::storage::partition::PartitionReader;
-use crate::storage::rows::{self, RowOutline};
-use crate::storage::{Read, StorageError, Table};
+use crate::storage::{Table, rows};
 
 /// The history of a key at one moment.
 pub(crate) struct KeyHistory {
@@ -22,6 +23,8 @@ pub(crate) struct KeyHistory {
     uuids: BTreeMap<Dot, Uuid>,
     /// The id and the size of old edits whose values `dag` lacks.
     old_edits: BTreeMap<Dot, (TransactionId, usize)>,
+    /// The transaction of [`HistoryNeed::ValueAt`], if it is shown.
+    wanted: Option<usize>,
 }
 
 /// The part of a history that an answer needs.
@@ -29,8 +32,8 @@ pub(crate) struct KeyHistory {
 pub(crate) enum HistoryNeed {
     /// The heads, and this many of the latest [steps](KeyHistory::steps).
     Steps(usize),
-    /// Also [earlier values](KeyHistory::at).
-    Values,
+    /// The [value](KeyHistory::earlier_value) right after this transaction.
+    ValueAt(TransactionId),
 }
 
 /// One transaction, with its part in the current value.
@@ -62,59 +65,100 @@ impl Store {
         // `seen` is read first: a parent that arrives in between must not look as if it could no longer arrive.
         let seen =
             self.snapshot(|disk| rows::dot_set(&PartitionReader::new(disk, partition), Table::Seen))?;
-        let is_here = self.snapshot(|disk| self.are_readable(disk, &[partition]))?;
-        if let HistoryNeed::Steps(steps) = need
-            && is_here
-            && self.snapshot(|disk| rows::has_shelf(&PartitionReader::new(disk, partition), key))?
-        {
-            let key = key.clone();
-            let seen = seen.clone();
-            let read = move |store: &Store| {
-                store.snapshot(|disk| {
-                    KeyHistory::outlined(&PartitionReader::new(disk, partition), &key, strategy, &seen, steps)
-                })
-            };
-            if let Some(history) = self.heavy(read).await? {
-                return self.heavy(move |_| Ok(Some(answer(&history)))).await;
+        let seen = Arc::new(seen);
+        let found = match self.history_of(self.outline(key).await?, strategy, &seen, need).await? {
+            Some(found) => found,
+            None => {
+                let whole = self.history_of(self.whole_row(key).await?, strategy, &seen, need).await?;
+                whole.expect("a whole row has no unread edits")
             }
-        }
-        let row = self.whole_row(key).await?;
-        let read = move |_: &Store| {
-            let history = KeyHistory::new(row.versions(), history::dag(row.versions(), &seen), strategy);
-            Ok((history.count() > 0).then(|| answer(&history)))
         };
-        self.heavy(read).await
+        self.heavy(move |_| Ok((found.count() > 0).then(|| answer(&found)))).await
+    }
+
+    /// Reads only the old values that `need` depends on. `None` if one of them is truncated or corrupt by now.
+    async fn history_of(
+        &self,
+        outline: HistoryOutline,
+        strategy: Strategy,
+        seen: &Arc<DotSet>,
+        need: HistoryNeed,
+    ) -> Result<Option<KeyHistory>, StoreError> {
+        let build = |outline: HistoryOutline| {
+            let seen = Arc::clone(seen);
+            self.heavy(move |_| Ok((KeyHistory::new(&outline, strategy, &seen), outline)))
+        };
+        let (mut found, mut outline) = build(outline).await?;
+        let key = outline.row.key.clone();
+        let id = match need {
+            HistoryNeed::ValueAt(id) => id,
+            HistoryNeed::Steps(steps) => {
+                let named = found.named_by_steps(steps).filter(|dot| outline.unread.contains(*dot)).collect();
+                let digest = |version: Version| (Transaction::read(&version).id, version.value.len());
+                let old_edits = self.read_old_edits(&key, named, digest).await?;
+                return Ok(old_edits.map(|old_edits| KeyHistory { old_edits, ..found }));
+            }
+        };
+        let (mut wanted, candidates) = found.search(id, &outline.unread);
+        for dots in candidates {
+            if wanted.is_some() {
+                break;
+            }
+            let has_id = move |version: Version| Transaction::read(&version).has_id(id);
+            let Some(checked) = self.read_old_edits(&key, dots, has_id).await? else { return Ok(None) };
+            wanted =
+                checked.into_iter().find(|(_, has_id)| *has_id).and_then(|(dot, _)| found.dag.place(dot));
+        }
+        if let Some(at) = wanted {
+            let sources = history::view::sources_under(&found.dag, strategy, at).into_iter();
+            let dots = sources
+                .map(|at| found.dag.transaction(at).dot)
+                .filter(|dot| outline.unread.contains(*dot))
+                .collect();
+            let Some(values) = self.read_old_edits(&key, dots, |version| version).await? else {
+                return Ok(None);
+            };
+            outline.fill(values);
+            (found, _) = build(outline).await?;
+        }
+        Ok(Some(KeyHistory { wanted, ..found }))
     }
 }
 
 impl KeyHistory {
-    fn new(versions: &[Version], dag: Dag, strategy: Strategy) -> KeyHistory {
+    fn new(outline: &HistoryOutline, strategy: Strategy, seen: &DotSet) -> KeyHistory {
+        let versions = outline.row.versions();
+        let dag = history::dag_of_outline(versions, &outline.unread, seen);
         let uuids = versions.iter().map(|version| (version.dot, version.uuid())).collect();
-        KeyHistory { strategy, view: View::of(&dag, strategy), dag, uuids, old_edits: BTreeMap::new() }
+        KeyHistory {
+            strategy,
+            view: View::of(&dag, strategy),
+            dag,
+            uuids,
+            old_edits: BTreeMap::new(),
+            wanted: None,
+        }
     }
 
-    /// Reads only the old values that the first `steps` need for their ids, one at a time. `None` if the record is absent or corrupt.
-    fn outlined(
-        disk: &dyn Read,
-        key: &Key,
-        strategy: Strategy,
-        seen: &DotSet,
-        steps: usize,
-    ) -> Result<Option<KeyHistory>, StorageError> {
-        let Some(RowOutline { row, shelved }) = rows::outline(disk, key)? else { return Ok(None) };
-        let dag = history::dag_of_outline(&row.versions, &shelved, seen);
-        let mut found = KeyHistory::new(&row.versions, dag, strategy);
-        let mut named = BTreeSet::new();
-        for at in found.latest_first().take(steps).chain(found.view.heads.iter().copied()) {
-            let transaction = found.dag.transaction(at);
-            named.insert(transaction.dot);
-            named.extend(transaction.parents.iter().map(|parent| parent.dot));
-        }
-        for dot in named.into_iter().filter(|dot| shelved.contains(*dot)) {
-            let Some(version) = rows::version_apart(disk, key, dot)? else { return Ok(None) };
-            found.old_edits.insert(dot, (Transaction::read(&version).id, version.value.len()));
-        }
-        Ok(Some(found))
+    /// The transactions whose ids appear in the heads and in this many of the latest steps.
+    fn named_by_steps(&self, steps: usize) -> impl Iterator<Item = Dot> {
+        self.latest_first().take(steps).chain(self.view.heads.iter().copied()).flat_map(|at| {
+            let transaction = self.dag.transaction(at);
+            transaction.parents.iter().map(|parent| parent.dot).chain([transaction.dot])
+        })
+    }
+
+    /// The shown transaction with an id, unless it is unread. Also returns the unread ones that may have it: first those that a child names
+    /// by this id, and then the others, whose children may be of format 1.
+    fn search(&self, id: TransactionId, unread: &DotSet) -> (Option<usize>, [BTreeSet<Dot>; 2]) {
+        let shown = || self.dag.shown().iter().map(|at| (*at, self.dag.transaction(*at)));
+        let found = shown().find(|(_, it)| !unread.contains(it.dot) && it.has_id(id)).map(|(at, _)| at);
+        let parents = self.dag.transactions().iter().flat_map(|transaction| &transaction.parents);
+        let named: BTreeSet<Dot> =
+            parents.filter(|parent| parent.id == id).map(|parent| parent.dot).collect();
+        let old = shown().map(|(_, transaction)| transaction.dot).filter(|dot| unread.contains(*dot));
+        let (likely, others) = old.partition(|dot| named.contains(dot));
+        (found, [likely, others])
     }
 
     /// The transactions without a successor.
@@ -172,10 +216,9 @@ impl KeyHistory {
         }
     }
 
-    /// The value right after a transaction, as a version with the transaction's dot.
-    pub fn at(&self, id: TransactionId) -> Option<Version> {
-        let shown = self.dag.shown().iter().copied();
-        let at = shown.into_iter().find(|at| self.dag.transaction(*at).has_id(id))?;
+    /// The value right after the transaction of [`HistoryNeed::ValueAt`], as a version with its dot.
+    pub fn earlier_value(&self) -> Option<Version> {
+        let at = self.wanted?;
         let state = history::view::state_under(&self.dag, self.strategy, at)?;
         let transaction = self.dag.transaction(at);
         Some(Version {
@@ -194,29 +237,5 @@ impl KeyHistory {
 }
 
 #[cfg(test)]
-mod tests {
-    use super::*;
-    use crate::testing::counted_reads::count_bytes;
-    use crate::testing::histories::{DOCUMENT_BYTES, document_key, with_saves};
-
-    #[test]
-    fn a_list_of_the_latest_edits_reads_only_their_values() {
-        let cluster = with_saves(0..60);
-        let disk = cluster.node('a').store();
-        let key = document_key();
-        let strategy = Strategy::PreferNetwork;
-        let seen = DotSet::default();
-        let record = rows::record(disk, &key).unwrap();
-        let whole = KeyHistory::new(record.versions(), history::dag(record.versions(), &seen), strategy);
-
-        let (outlined, bytes) =
-            count_bytes(disk, |disk| KeyHistory::outlined(disk, &key, strategy, &seen, 10));
-
-        let listed = |history: &KeyHistory| {
-            let steps = history.steps().take(10).map(|step| (step.id, step.size, step.fate, step.parents));
-            (Vec::from_iter(steps), history.count(), history.discarded(), history.is_truncated())
-        };
-        assert_eq!(listed(&outlined.unwrap().unwrap()), listed(&whole));
-        assert!(bytes < 12 * DOCUMENT_BYTES, "{bytes}");
-    }
-}
+#[path = "history_tests.rs"]
+mod tests;

@@ -222,7 +222,7 @@ fn a_page_of_many_partitions_is_that_of_one_and_reads_few_rows_beyond_its_own() 
 fn a_node_reads_few_rows_beyond_those_of_its_reply() {
     let (store, partitions) = partitioned(64);
     let query = KeySpan::prefix(b"").query(256);
-    let read = |disk: &dyn Read| needed_records(disk, &partitions, &query, RecordNeed::ALL).unwrap();
+    let read = |disk: &dyn Read| needed_records(disk, &partitions, &query, RecordNeed::ALL, true).unwrap();
 
     let ((records, is_complete), rows) = count_rows(&store, read);
 

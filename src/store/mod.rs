@@ -44,6 +44,7 @@ mod lagging;
 mod list;
 mod long_read;
 mod notices;
+mod old_edits;
 mod options;
 mod orphans;
 mod placed_reads;
@@ -69,6 +70,7 @@ mod tokens;
 mod transact;
 mod transaction;
 mod transfer;
+mod turn_taking;
 mod unchanged;
 #[cfg(feature = "server")]
 mod unsent;
@@ -76,6 +78,7 @@ mod value;
 mod waiter;
 mod waiter_table;
 mod watch;
+mod wide_rows;
 mod write;
 
 pub(crate) use agreement::SharedSettings;
@@ -104,6 +107,7 @@ pub(crate) use holders::HolderSearch;
 pub(crate) use holds::{HoldWait, KeyHold};
 pub(crate) use key_edit::{LiveValue, NumberIncrement};
 pub(crate) use list::{LIMIT_MAX as LIST_LIMIT_MAX, ListPage, ListQuery};
+pub(crate) use old_edits::HistoryOutline;
 pub use options::{ListOptions, Mutation, ReadOptions};
 pub(crate) use orphans::OrphanPosition;
 #[cfg(feature = "server")]

@@ -175,12 +175,7 @@ impl Store {
         self.repaired_row(key, |disk, key| rows::recent(disk, key)).await
     }
 
-    /// Like [`Store::row`], with all old edits.
-    pub(crate) async fn whole_row(&self, key: &Key) -> Result<KeyRow, StoreError> {
-        self.repaired_row(key, |disk, key| rows::record(disk, key)).await
-    }
-
-    async fn repaired_row(&self, key: &Key, read: ReadRecord) -> Result<KeyRow, StoreError> {
+    pub(super) async fn repaired_row(&self, key: &Key, read: ReadRecord) -> Result<KeyRow, StoreError> {
         let (row, may_lack) = self.stored_row(key, read).await?;
         if row.record == Record::Absent {
             self.check_settings()?;

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use bytes::Bytes;
 
 use super::error::StoreError;
-use crate::model::{Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
+use crate::model::{DotSet, Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
 use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
 use crate::protocol::conflict::{cell, order, view};
 use crate::storage::rows::{Record, RowPieces};
@@ -174,8 +174,8 @@ impl KeyRow {
         inspect::conflict(self.policy, self.versions(), self.millis)
     }
 
-    /// The role of each version, in the order of [`KeyRow::versions`].
-    pub fn roles(&self) -> Vec<VersionRole> {
-        inspect::roles(self.policy, self.versions(), self.millis)
+    /// The role of each version, in the order of [`KeyRow::versions`]. The old edits in `unread` may lack their values.
+    pub fn roles(&self, unread: &DotSet) -> Vec<VersionRole> {
+        inspect::roles(self.policy, self.versions(), unread, self.millis)
     }
 }

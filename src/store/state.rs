@@ -18,6 +18,7 @@ use super::error::{Cause, StoreError};
 use super::holds::{HoldTable, HoldWait, KeyHold, OVERDUE_AFTER};
 use super::lagging::LaggingCursors;
 use super::settings_look::SettingsLook;
+use super::turn_taking::TurnTakingReader;
 use super::waiter_table::WaiterTable;
 use crate::driver::{Clock, DurableNotifier, MAILBOX_MAX, Mailbox, NoAnswer, PendingReply, Tasks};
 use crate::model::key_scope::KeyScope;
@@ -106,6 +107,8 @@ pub(super) struct StoreState {
     scans: Arc<Semaphore>,
     pub long_reads: Arc<Semaphore>,
     byte_budget: ByteBudget,
+    /// See [`TurnTakingReader`].
+    pub wide_turn: std::sync::Mutex<()>,
     quota: Semaphore,
     pub prefix_deletes: Arc<Semaphore>,
     pub lagging: LaggingCursors,
@@ -173,6 +176,7 @@ impl StoreParts {
             scans: Arc::new(Semaphore::new(SCANS_MAX)),
             long_reads: Arc::new(Semaphore::new(LONG_READS_MAX)),
             byte_budget: ByteBudget::default(),
+            wide_turn: Default::default(),
             quota: Semaphore::new(QUOTA_MAX),
             prefix_deletes: Arc::new(Semaphore::new(PREFIX_DELETES_MAX as usize)),
             lagging: LaggingCursors::default(),
@@ -327,7 +331,10 @@ impl Store {
         &self,
         read: impl FnOnce(&dyn Read, bool) -> Result<T, StorageError>,
     ) -> Result<T, StoreError> {
-        self.snapshot(|disk| read(disk, rows::may_lack_keys(disk)?))
+        self.snapshot(|disk| {
+            let disk: &dyn Read = &TurnTakingReader::new(disk, &self.0.wide_turn);
+            read(disk, rows::may_lack_keys(disk)?)
+        })
     }
 
     /// Whether this node is still copying the keys that every member holds.

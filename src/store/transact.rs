@@ -21,9 +21,11 @@ use super::state::Store;
 use super::transaction::{
     FetchedKey, FetchedKeys, KeyMark, KeyTransaction, TransactionEnd, TransactionSource,
 };
+use super::turn_taking::TurnTakingReader;
 use crate::driver::PendingReply;
 use crate::model::procedure::{Procedure, TurnReader};
 use crate::model::{Key, Reply, Request, Version};
+use crate::storage::Read;
 
 /// Maximum size of the values that a transaction fetches from other nodes.
 const FETCHED_BYTES_MAX: usize = 64 << 20;
@@ -88,6 +90,7 @@ impl Store {
     ) -> Result<Option<(T, TransactionEnd)>, StoreError> {
         let away = self.0.holds.away();
         self.snapshot(|disk| {
+            let disk: &dyn Read = &TurnTakingReader::new(disk, &self.0.wide_turn);
             let is_steady = Arc::ptr_eq(&away, &self.0.holds.away());
             Ok(is_steady.then(|| self.run_code(TransactionSource::Disk { disk }, fetched, &away, code)))
         })

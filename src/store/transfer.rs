@@ -1,13 +1,18 @@
 //! Data as it is stored, for backups, exports and imports.
 
+use std::collections::VecDeque;
 use std::io::Write;
+use std::sync::Arc;
 use std::time::Duration;
 
+use super::byte_budget::HeldBytes;
 use super::error::{Cause, StoreError};
+use super::old_edits::OldEditsFetch;
 use super::row::KeyRow;
 use super::scan::Visit;
 use super::span::KeySpan;
 use super::state::Store;
+use super::wide_rows::WIDE_BYTES_MIN;
 use crate::model::{DotSet, Entry, Imported, Key, PartitionId, Refusal, Reply, Request, Version};
 pub(crate) use crate::storage::backup::BackupSize;
 use crate::storage::backup::{self, BackupError, Coverage};
@@ -32,14 +37,35 @@ pub(crate) struct BackupHead {
     pub gap: Option<String>,
 }
 
+/// A piece of versions that are in memory ends once it has this many bytes.
+const PIECE_BYTES_MAX: usize = 512 << 10;
+
 /// The part of an export that is left.
 pub(crate) struct ExportRest {
-    /// A history whose first pieces are exported.
-    begun: Option<Box<RowPieces>>,
+    begun: Option<BegunRow>,
     keys: Option<KeySpan>,
 }
 
-/// Versions of a key in an export, in dot order. Only a history has several pieces, and only its first one is never empty.
+/// A row that takes several pages.
+enum BegunRow {
+    /// A history on this node's disk, whose first pieces are exported.
+    Shelved(Box<RowPieces>),
+    Loaded(Box<LoadedRow>),
+    /// The first of the remaining keys has a wide row of this size, which has found no room.
+    Postponed(usize),
+}
+
+/// Versions that are in memory, and the old edits that another node has beside them.
+struct LoadedRow {
+    key: Key,
+    versions: VecDeque<Version>,
+    old_edits: Option<OldEditsFetch>,
+    is_first: bool,
+    /// Covers the versions of a wide row.
+    _room: Option<Arc<HeldBytes>>,
+}
+
+/// Versions of a key in an export, in dot order. Only the first piece of a key is never empty.
 pub(crate) struct ExportPiece<'a> {
     pub key: &'a Key,
     pub versions: &'a [Version],
@@ -54,44 +80,132 @@ impl ExportRest {
     }
 }
 
+impl LoadedRow {
+    /// The next versions, possibly none.
+    async fn next_piece(&mut self, store: &Store) -> Result<Vec<Version>, StoreError> {
+        let mut piece = Vec::new();
+        if let Some(fetch) = &mut self.old_edits {
+            piece = fetch.next(store, true).await?;
+            while let Some(earlier) = self.versions.pop_front_if(|it| Some(it.dot) <= fetch.after) {
+                piece.push(earlier);
+            }
+            piece.sort_by_key(|version| version.dot);
+            self.old_edits.take_if(|fetch| fetch.is_complete);
+            return Ok(piece);
+        }
+        let mut bytes = 0;
+        while let Some(version) = self.versions.pop_front_if(|_| bytes < PIECE_BYTES_MAX) {
+            bytes += version.size();
+            piece.push(version);
+        }
+        Ok(piece)
+    }
+}
+
 impl Store {
-    /// One page of an export, and the rest. `add` writes a piece into the page, and says whether that is full.
+    /// One page of an export, and the rest. `add` writes a piece into the page, and says whether that is full. A page may be empty.
     pub(crate) async fn export_page<T: Default + Send + 'static>(
         &self,
         rest: ExportRest,
         add: fn(&mut T, ExportPiece<'_>) -> bool,
     ) -> Result<(T, Option<ExportRest>), StoreError> {
         let (page, rest) = match rest {
-            ExportRest { begun: Some(pieces), keys } => {
+            ExportRest { begun: Some(BegunRow::Shelved(pieces)), keys } => {
                 let (page, begun) = self.heavy(move |store| store.export_piece(pieces, add)).await?;
-                (page, ExportRest { begun, keys })
+                (page, ExportRest { begun: begun.map(BegunRow::Shelved), keys })
             }
-            ExportRest { keys: Some(span), .. } => self.export_keys(span, add).await?,
-            ended => (T::default(), ended),
+            ExportRest { begun: Some(BegunRow::Loaded(row)), keys } => {
+                let (page, begun) = self.export_loaded(row, add).await?;
+                (page, ExportRest { begun: begun.map(BegunRow::Loaded), keys })
+            }
+            ExportRest { begun, keys: Some(span) } => {
+                let room = Arc::new(self.byte_budget().hold());
+                if let Some(BegunRow::Postponed(bytes)) = begun {
+                    room.resize(bytes).await;
+                }
+                self.export_keys(span, room, add).await?
+            }
+            ExportRest { keys: None, .. } => return Ok((T::default(), None)),
         };
         Ok((page, Some(rest).filter(|rest| rest.begun.is_some() || rest.keys.is_some())))
     }
 
+    /// The page ends at the first row that takes several pages.
     async fn export_keys<T: Default + Send + 'static>(
         &self,
         span: KeySpan,
+        room: Arc<HeldBytes>,
         add: fn(&mut T, ExportPiece<'_>) -> bool,
     ) -> Result<(T, ExportRest), StoreError> {
         let store = self.clone();
-        let visit = move |(page, begun): &mut (T, Option<Box<RowPieces>>), mut row: KeyRow| {
+        let visit = move |(page, begun): &mut (T, Option<(Key, BegunRow)>), mut row: KeyRow| {
             if row.is_corrupt() {
                 return Err(store.corrupt_record(&row.key));
             }
-            *begun = row.rest.take();
-            let is_last = begun.is_none();
-            let versions = if is_last { row.unexpired() } else { row.versions().into() };
-            let piece = ExportPiece { key: &row.key, versions: &versions, is_first: true, is_last };
-            let is_full = !versions.is_empty() && add(page, piece);
-            Visit::until(is_full || !is_last)
+            if let Some(pieces) = row.rest.take() {
+                add(
+                    page,
+                    ExportPiece { key: &row.key, versions: row.versions(), is_first: true, is_last: false },
+                );
+                *begun = Some((row.key, BegunRow::Shelved(pieces)));
+                return Visit::until(true);
+            }
+            let versions = row.unexpired();
+            *begun = store.begin_row(&row, &versions, &room).map(|begun| (row.key.clone(), begun));
+            let piece = ExportPiece { key: &row.key, versions: &versions, is_first: true, is_last: true };
+            Visit::until(begun.is_some() || !versions.is_empty() && add(page, piece))
         };
         let scanned = self.scan_page(span.clone(), false, (T::default(), None), visit).await?;
         let (page, begun) = scanned.found;
-        Ok((page, ExportRest { begun, keys: scanned.next.map(|(last, _)| span.after(Some(&last))) }))
+        let keys = match &begun {
+            Some((key, BegunRow::Postponed(_))) => Some(span.starting_at(Some(key.as_bytes()))),
+            _ => scanned.next.map(|(last, _)| span.after(Some(&last))),
+        };
+        Ok((page, ExportRest { begun: begun.map(|(_, begun)| begun), keys }))
+    }
+
+    /// `None` if the unexpired `versions` of a row are one piece.
+    fn begin_row(&self, row: &KeyRow, versions: &[Version], room: &Arc<HeldBytes>) -> Option<BegunRow> {
+        let bytes: usize = versions.iter().map(Version::size).sum();
+        let is_wide = bytes >= WIDE_BYTES_MIN;
+        let is_from_listing = self.is_partitioned() && !versions.is_empty();
+        let old_edits = is_from_listing.then(|| OldEditsFetch::beside(row)).flatten();
+        if !is_wide && old_edits.is_none() {
+            return None;
+        }
+        let has_room = !is_wide || room.try_resize(bytes);
+        if !has_room {
+            return Some(BegunRow::Postponed(bytes));
+        }
+        Some(BegunRow::Loaded(Box::new(LoadedRow {
+            key: row.key.clone(),
+            versions: versions.iter().cloned().collect(),
+            old_edits,
+            is_first: true,
+            _room: is_wide.then(|| Arc::clone(room)),
+        })))
+    }
+
+    /// A page with the next piece of a row, and the rest of it.
+    async fn export_loaded<T: Default + Send + 'static>(
+        &self,
+        mut row: Box<LoadedRow>,
+        add: fn(&mut T, ExportPiece<'_>) -> bool,
+    ) -> Result<(T, Option<Box<LoadedRow>>), StoreError> {
+        let versions = row.next_piece(self).await?;
+        let is_last = row.versions.is_empty() && row.old_edits.is_none();
+        let write = move |_: &Store| {
+            let mut page = T::default();
+            if is_last || !versions.is_empty() {
+                add(
+                    &mut page,
+                    ExportPiece { key: &row.key, versions: &versions, is_first: row.is_first, is_last },
+                );
+                row.is_first = false;
+            }
+            Ok((page, (!is_last).then_some(row)))
+        };
+        self.heavy(write).await
     }
 
     /// A page with the next piece of a history, and the pieces after it.

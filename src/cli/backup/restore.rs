@@ -15,6 +15,7 @@ use crate::cli::options::OutputFormat;
 use crate::cli::progress::ProgressLine;
 use crate::cli::show::{print, show, status_table, warn};
 use crate::client::HttpClient;
+use crate::protocol::conflict::history;
 use crate::storage::backup::{BackupReader, BackupRecords};
 
 /// A request is sent once it has this many rows. It never ends within a collection.
@@ -153,7 +154,10 @@ impl RestoreArguments {
                 warn(&format!("left out: the record of {} was corrupt", keys::to_text(key.as_bytes())));
             } else if record.versions().iter().any(|version| !version.tombstone) {
                 let mut line = Vec::new();
-                api::write_export_line(&mut line, &key, record.versions());
+                // The past of a history makes no difference to its value, and can exceed the limit of a line.
+                let past = history::past(record.versions());
+                let needed = record.versions().iter().filter(|version| !past.contains(&version.dot));
+                api::write_export_line(&mut line, &key, &Vec::from_iter(needed.cloned()));
                 lines.write_all(&line).map_err(spool_failure)?;
                 (count, bytes) = (count + 1, bytes + line.len());
             }

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use serde::Serialize;
 
-use super::record::{FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord};
+use super::record::{FilePlace, FileRemarks, ImportAction, ImportError, ImportExpiry, ImportRecord};
 use crate::api::TTL_MAX;
 use crate::cli::keys::to_text;
 use crate::cli::show::time_text;
@@ -46,6 +46,8 @@ pub(super) struct ImportCheck {
     pub(super) has_deadlines: bool,
     /// Hashes of the keys.
     seen: BTreeSet<u64>,
+    /// The place of the last line of an export. The pieces of a long one share it.
+    last_merged: Option<FilePlace>,
 }
 
 impl ImportCheck {
@@ -87,7 +89,11 @@ impl ImportCheck {
             }
             ImportAction::Put { .. } | ImportAction::Elements { .. } => ("put", &mut self.counts.keys),
             ImportAction::Delete => ("delete", &mut self.counts.deleted),
-            ImportAction::Versions(_) => ("merge", &mut self.counts.keys),
+            ImportAction::Versions(_) if self.last_merged == Some(*place) => return,
+            ImportAction::Versions(_) => {
+                self.last_merged = Some(*place);
+                ("merge", &mut self.counts.keys)
+            }
         };
         *count += 1;
         let mut row = Vec::new();

@@ -18,6 +18,14 @@ pub(super) struct JsonObjects<R> {
     last_line: usize,
     /// Whether any objects stand in an array.
     pub has_array: bool,
+    /// The rest of a long line of an export, whose first versions were returned as an object of their own.
+    begun: Option<BegunObject>,
+}
+
+struct BegunObject {
+    place: FilePlace,
+    nesting: JsonNesting,
+    text: Vec<u8>,
 }
 
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -28,7 +36,7 @@ enum JsonArray {
 
 impl<R: BufRead> JsonObjects<R> {
     pub(super) fn new(text: R) -> JsonObjects<R> {
-        JsonObjects { text, line: 1, array: None, count: 0, last_line: 0, has_array: false }
+        JsonObjects { text, line: 1, array: None, count: 0, last_line: 0, has_array: false, begun: None }
     }
 
     /// The text of the next object; `None` at the end.
@@ -36,6 +44,9 @@ impl<R: BufRead> JsonObjects<R> {
         &mut self,
         remarks: &mut FileRemarks,
     ) -> Result<Option<(FilePlace, String)>, ImportError> {
+        if let Some(begun) = self.begun.take() {
+            return Ok(Some((begun.place, self.rest_of_object(begun)?)));
+        }
         loop {
             let next = self.skip_separators()?;
             let entry = (self.line == self.last_line).then_some(self.count + 1);
@@ -102,8 +113,13 @@ impl<R: BufRead> JsonObjects<R> {
     /// Reads to the end of an object, of which `depth` levels are open already. Stops early, after the bracket, if it
     /// is a dump of etcd.
     fn object(&mut self, place: FilePlace, depth: usize) -> Result<String, ImportError> {
-        let (mut nesting, mut object) = (JsonNesting { depth, ..JsonNesting::default() }, Vec::new());
-        let mut may_be_dump = self.array.is_none();
+        let nesting = JsonNesting { depth, ..JsonNesting::default() };
+        self.rest_of_object(BegunObject { place, nesting, text: Vec::new() })
+    }
+
+    fn rest_of_object(&mut self, begun: BegunObject) -> Result<String, ImportError> {
+        let BegunObject { place, mut nesting, text: mut object } = begun;
+        let mut may_be_dump = self.array.is_none() && object.is_empty();
         loop {
             let part = self.text.fill_buf()?;
             if part.is_empty() {
@@ -129,8 +145,10 @@ impl<R: BufRead> JsonObjects<R> {
                 is_done = nesting.depth == 0 || is_first_array && nesting.depth == 2 && starts_dump(&object);
             }
             self.text.consume(count);
-            if object.len() > RECORD_BYTES_MAX {
-                return Err(place.too_long());
+            if object.len() > RECORD_BYTES_MAX && !is_done {
+                let part = crate::api::cut_off_versions(&mut object).ok_or_else(|| place.too_long())?;
+                self.begun = Some(BegunObject { place, nesting, text: object });
+                return Ok(String::from_utf8(part).expect("the text is UTF-8, and is cut at a comma"));
             }
             if nesting.depth == 0 && object.ends_with(b"]") {
                 return Err(place.fatal("the JSON object that starts here ends with `]`"));

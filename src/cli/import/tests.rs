@@ -250,3 +250,19 @@ fn an_empty_file_is_no_dump_of_consul_or_etcd() {
         assert!(ImportRecords::new(&b"\n"[..], format, None).is_err());
     }
 }
+
+#[test]
+fn a_line_of_an_export_above_the_limit_comes_in_pieces_of_one_place() {
+    let version = format!(r#"{{"text":"{}"}}"#, "x".repeat(1_000_000));
+    let long = format!(r#"{{"key":"a","versions":[{}]}}"#, vec![version; 35].join(","));
+    let file = format!("{long}\n{}\n", r#"{"key":"b","versions":[{"text":""}]}"#);
+
+    let pieces = super::reader::records(file.as_bytes()).unwrap().map(|record| match record.unwrap() {
+        ImportRecord { place, action: ImportAction::Versions(line), .. } => {
+            (place.line, line.matches("text").count())
+        }
+        _ => panic!("the file is an export"),
+    });
+
+    assert_eq!(Vec::from_iter(pieces), [(1, 33), (1, 2), (2, 1)]);
+}

@@ -238,6 +238,33 @@ impl<T: Send + Sync + 'static> HttpBody for PermitBody<T> {
     }
 }
 
+/// A body of known size that is sent without a copy of its parts.
+pub(crate) fn body_of_parts(parts: Vec<Bytes>) -> Body {
+    Body::new(PartsBody(parts.into_iter()))
+}
+
+struct PartsBody(std::vec::IntoIter<Bytes>);
+
+impl HttpBody for PartsBody {
+    type Data = Bytes;
+    type Error = axum::Error;
+
+    fn poll_frame(
+        mut self: Pin<&mut Self>,
+        _: &mut Context<'_>,
+    ) -> Poll<Option<Result<Frame<Bytes>, axum::Error>>> {
+        Poll::Ready(self.0.next().map(|part| Ok(Frame::data(part))))
+    }
+
+    fn is_end_stream(&self) -> bool {
+        self.0.len() == 0
+    }
+
+    fn size_hint(&self) -> SizeHint {
+        SizeHint::with_exact(self.0.as_slice().iter().map(|part| part.len() as u64).sum())
+    }
+}
+
 /// Counts each part of a streamed response against `budget` until it is written. The stream breaks off when
 /// the budget is used up.
 pub fn budgeted_stream(body: Body, budget: MemoryBudget) -> Body {

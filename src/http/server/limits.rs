@@ -19,7 +19,7 @@ use super::connection_slot::WatcherSlots;
 use super::handler::ConnectionClosing;
 use super::rejection::Rejection;
 use super::request_slots::{RequestSlots, Shed};
-use crate::store::{ByteBudget, UNCOUNTED_BYTES_MAX};
+use crate::store::{ByteBudget, ReplyRoom, UNCOUNTED_BYTES_MAX};
 
 /// Smaller responses are not counted against the memory for responses, because the number of connections limits their
 /// total size.
@@ -205,6 +205,17 @@ impl ResponseMemory {
     }
 }
 
+/// Marks a response whose handler has taken its bytes from the budget.
+#[derive(Clone)]
+struct CountedResponse;
+
+/// Lets a response keep the room for which its handler has waited. If it were counted anew, the next client would get that room first.
+pub(crate) fn counted_in(mut response: Response, room: Arc<ReplyRoom>) -> Response {
+    room.settle(HttpBody::size_hint(response.body()).lower() as usize);
+    response.extensions_mut().insert(CountedResponse);
+    response.map(|body| PermitBody::wrap(body, room))
+}
+
 impl Limiter {
     async fn run_watcher(&self, request: Request, next: Next) -> Response {
         match self.watchers.admit(request.extensions().get()) {
@@ -262,6 +273,7 @@ impl Limiter {
         let budget = &self.response_memory;
         match HttpBody::size_hint(response.body()).exact() {
             Some(bytes) if bytes < COUNTED_RESPONSE_BYTES_MIN => response,
+            Some(_) if response.extensions().get::<CountedResponse>().is_some() => response,
             Some(bytes) => match budget.reserve(usize::try_from(bytes).unwrap_or(usize::MAX)) {
                 Some(reserved) => response.map(|body| PermitBody::wrap(body, reserved)),
                 None => Rejection::ResponseMemoryFull { bytes_max: budget.bytes_max() }.into_response(),

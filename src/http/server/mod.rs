@@ -30,13 +30,14 @@ use tokio::time::{sleep, timeout};
 use tokio_util::sync::CancellationToken;
 
 use crate::driver::tokio_world::{Peers, Tls};
+pub(crate) use body::body_of_parts;
 use connection::ClientConnection;
 pub use connection::ConnectionLimits;
 use connection_slot::ConnectionSlot;
 pub(crate) use handler::LocalAddress;
 pub use handler::{ConnectionInfo, RequestHandler};
-pub(crate) use limits::ResponseMemory;
 pub use limits::{RequestLimiter, RequestLimits, run_to_completion};
+pub(crate) use limits::{ResponseMemory, counted_in};
 pub use metrics::ConnectionMetrics;
 use metrics::OpenConnection;
 use reaper::ConnectionReaper;

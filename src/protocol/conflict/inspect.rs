@@ -1,6 +1,6 @@
 //! Describes the stored versions of a key to people: which of them a read shows, and whether they conflict.
 
-use crate::model::{Policy, Version};
+use crate::model::{DotSet, Policy, Version};
 use crate::protocol::conflict::{history, siblings, view};
 
 /// A conflict that may need a person's attention.
@@ -48,8 +48,9 @@ pub fn conflict(policy: Policy, versions: &[Version], millis: u64) -> Option<Con
     }
 }
 
-/// The role of each version of a key at hybrid time `millis`, in the order of `versions`.
-pub fn roles(policy: Policy, versions: &[Version], millis: u64) -> Vec<VersionRole> {
+/// The role of each version of a key at hybrid time `millis`, in the order of `versions`. The old edits in `unread` may lack their
+/// values.
+pub fn roles(policy: Policy, versions: &[Version], unread: &DotSet, millis: u64) -> Vec<VersionRole> {
     let fate = |version: &Version| match () {
         () if version.tombstone => "deleted",
         () if !version.is_live_at(millis) => "expired",
@@ -67,11 +68,10 @@ pub fn roles(policy: Policy, versions: &[Version], millis: u64) -> Vec<VersionRo
                 .collect()
         }
         Policy::History(strategy) => {
-            let (dag, view) = history::read(versions, strategy);
-            let fate = |version: &Version| {
-                let at = dag.transactions().iter().position(|transaction| transaction.dot == version.dot);
-                at.map_or("side", |at| view.fate(&dag, at).word())
-            };
+            let dag = history::dag_of_outline(versions, unread, &DotSet::default());
+            let view = history::View::of(&dag, strategy);
+            let fate =
+                |version: &Version| dag.place(version.dot).map_or("side", |at| view.fate(&dag, at).word());
             versions.iter().map(|version| VersionRole { fate: fate(version), replaces: None }).collect()
         }
     }

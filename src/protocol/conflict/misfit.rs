@@ -117,13 +117,19 @@ fn is_whole_number(value: &[u8]) -> bool {
     !digits.is_empty() && digits.iter().all(u8::is_ascii_digit)
 }
 
-/// The reason why an import of all these versions of a key would change what reads show, if it would.
-pub(crate) fn misfit_of_import(policies: &Policies, key: &Key, versions: &[Version]) -> Option<Misfit> {
+/// The reason why an import of these versions of a key would change what reads show, if it would. Unless they `are_all`, the key has
+/// further ones.
+pub(crate) fn misfit_of_import(
+    policies: &Policies,
+    key: &Key,
+    versions: &[Version],
+    are_all: bool,
+) -> Option<Misfit> {
     // A history may have begun with the versions of another policy.
     if policies.of(key).is_history() && versions.iter().any(|version| version.causality.edit().is_some()) {
         return None;
     }
-    let case = |version| PolicyCase { key, version, is_alone: versions.len() == 1, former: None };
+    let case = |version| PolicyCase { key, version, is_alone: are_all && versions.len() == 1, former: None };
     versions.iter().filter_map(|version| case(version).misfit(policies)).find(|misfit| misfit.changes_reads)
 }
 

@@ -95,7 +95,7 @@ fn an_import_is_refused_only_if_reads_would_change() {
         (history, vec![sibling(), edit(EditKind::Full)], None),
     ];
     for (policy, versions, expected) in cases {
-        let found = misfit_of_import(&only(policy), &Key::new("k").unwrap(), &versions);
+        let found = misfit_of_import(&only(policy), &Key::new("k").unwrap(), &versions, true);
         assert_eq!(found.map(|misfit| misfit.kind), expected, "{policy:?}, {versions:?}");
     }
 }

@@ -30,6 +30,13 @@ pub(crate) fn old_versions(versions: &[Version]) -> BTreeSet<Dot> {
     BTreeSet::new()
 }
 
+/// Whether these may be the recent versions of a row with a shelf. They may also be all versions of a truncated one.
+pub(crate) fn may_have_shelf(recent: &[Version]) -> bool {
+    let is_missing = |dot: Dot| recent.binary_search_by_key(&dot, |version| version.dot).is_err();
+    let mut parents = recent.iter().filter_map(super::edit).flat_map(|edit| &edit.parents);
+    recent.len() > RECENT_EDITS_MIN && parents.any(|parent| is_missing(parent.dot))
+}
+
 /// Spares a long chain of patches its graph. An edit is later than its ancestors.
 fn may_have_old_versions(versions: &[Version]) -> bool {
     let first = super::transactions(versions).map(|version| version.stamp).min();

@@ -136,16 +136,26 @@ impl View {
 /// The value that a strategy shows for the transaction `at` and its ancestors alone.
 #[doc(hidden)]
 pub fn state_under(dag: &Dag, strategy: Strategy, at: usize) -> Option<State> {
+    replay(dag, &order_under(dag, strategy, at)).0
+}
+
+/// The transactions whose bytes [`state_under`] needs: the last full write or delete, and the patches after it.
+pub(crate) fn sources_under(dag: &Dag, strategy: Strategy, at: usize) -> Vec<usize> {
+    let mut order = order_under(dag, strategy, at);
+    let is_whole = |at: &usize| !matches!(dag.transaction(*at).kind, EditKind::Patch { .. });
+    order.split_off(order.iter().rposition(is_whole).unwrap_or(0))
+}
+
+fn order_under(dag: &Dag, strategy: Strategy, at: usize) -> Vec<usize> {
     let part = dag.ancestors([at]);
     let known =
         |children: &[usize]| children.iter().copied().filter(|at| part.contains(at)).collect::<Vec<_>>();
-    let order = match strategy {
+    match strategy {
         Strategy::PreferNetwork => follow(dag, |children| known(children).first().copied()),
         Strategy::PreferLocal => follow(dag, |children| known(children).last().copied()),
         Strategy::LocalOverNetwork | Strategy::Fail => with_ancestors(dag, at),
         Strategy::NetworkOverLocal => all(dag, true).into_iter().filter(|at| part.contains(at)).collect(),
-    };
-    replay(dag, &order).0
+    }
 }
 
 /// The path from the beginning to a head along the children that `choose` returns.
