@@ -74,11 +74,11 @@ soak minutes="30":
 upgrade-test *args:
     @.ci/upgrade/main.py "$@"
 
-# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench plain speed | just bench counts | just bench collections | just bench fleet | just bench slow_disk | just bench against PROGRAM
+# Measure Reknit beside other stores, about half an hour: just bench | just bench quick | just bench plain speed | just bench counts | just bench collections | just bench fleet | just bench slow_disk | just bench memory | just bench against PROGRAM
 bench *args:
     #!/usr/bin/env bash
     set -euo pipefail
-    if [[ "${1-}" == links || "${1-}" == fleet || "${1-}" == workloads || "${1-}" == slow_disk ]]; then
+    if [[ "${1-}" == links || "${1-}" == fleet || "${1-}" == workloads || "${1-}" == slow_disk || "${1-}" == memory ]]; then
         cargo build --quiet --release -p reknit --bin reknit
         PATH=$PATH:$PWD/target/tools/bin exec "bench/$1.py" target/release/reknit "${@:2}"
     fi
