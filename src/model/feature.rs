@@ -31,6 +31,8 @@ pub(crate) enum Feature {
     SparingReads,
     /// A large backlog comes in key order, and the puller stores how far it has come.
     KeyMarks,
+    /// A listing has only the recent edits of a history. The old ones travel in pieces, on request.
+    HistoryPieces,
 }
 
 impl Feature {
@@ -49,7 +51,8 @@ impl Feature {
             | Feature::StoredDepartures
             | Feature::KeptPlaces
             | Feature::SparingReads
-            | Feature::KeyMarks => ClusterLevel::ELEVENTH,
+            | Feature::KeyMarks
+            | Feature::HistoryPieces => ClusterLevel::ELEVENTH,
         }
     }
 }
