@@ -86,8 +86,7 @@ impl<S: Storage> Node<S> {
         // A resync or a garbage collection ends handshakes. Some of them may be opened again at once.
         self.tick_handshakes();
         self.follow_handshakes()?;
-        self.tick_streams();
-        Ok(())
+        self.tick_streams()
     }
 
     /// Checks and repairs rows with the peers whose handshakes are open now.

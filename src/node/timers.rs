@@ -26,6 +26,8 @@ pub(super) enum NodeTimer {
     /// Set while writes wait for further ones, to share a push.
     Push,
     CopyWait,
+    /// The next steps of passes in key order are read.
+    ReadAhead,
     /// The end of a period of writes, by which delays are measured.
     Period,
     /// Set while confirmations of peers are not stored.

@@ -6,6 +6,7 @@ use std::time::Duration;
 use crate::model::{DotSet, Entry, MemberState, NodeId, Origin, WallTime};
 use crate::node::Node;
 use crate::node::buggify::RareBehavior;
+use crate::node::timers::NodeTimer;
 use crate::protocol::completeness::{Completeness, Testimony};
 use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replica::Merged;
@@ -17,6 +18,8 @@ use crate::storage::{Storage, StorageError};
 
 /// The push of a returning peer is outdated if its write is older than this.
 const PUSH_AGE_MAX: Duration = Duration::from_secs(2);
+/// The answer to a pull leaves before the next step is read.
+const READ_AHEAD_PAUSE: Duration = Duration::from_millis(1);
 /// A larger entry that has crossed a far link is stored in any case.
 const REPEATED_BYTES_MAX: usize = 4000;
 
@@ -188,6 +191,9 @@ impl<S: Storage> Node<S> {
         let puller =
             Puller { id: from, known: &known, mark, is_copying: told.state == Completeness::Copying };
         let (corrupt, is_last) = serve::on_pull(&mut self.cx, &puller, pull, bookmarks)?;
+        if bookmarks.may_read_ahead() {
+            self.timers[NodeTimer::ReadAhead].get_or_insert(self.cx.now.mono + READ_AHEAD_PAUSE);
+        }
         self.replication.pushes.on_step(from, (!is_last).then_some(self.cx.now.mono));
         for key in corrupt {
             self.quarantine(&key)?;

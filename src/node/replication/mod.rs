@@ -180,10 +180,17 @@ impl<S: Storage> Node<S> {
         Ok(())
     }
 
-    pub(super) fn tick_streams(&mut self) {
+    pub(super) fn tick_streams(&mut self) -> Result<(), StorageError> {
         if is_due(self.replication.pulls.next_wakeup(), self.cx.now) {
             self.replication.pulls.on_tick(&mut self.cx, &self.handshakes);
         }
+        if self.is_due(NodeTimer::ReadAhead) {
+            self.timers[NodeTimer::ReadAhead] = None;
+            for (peer, bookmarks) in &mut self.replication.pushes.bookmarks {
+                bookmarks.read_ahead(&self.cx, peer)?;
+            }
+        }
+        Ok(())
     }
 
     pub(super) fn follow_zones(&mut self) {
@@ -206,6 +213,9 @@ impl<S: Storage> Node<S> {
     pub(super) fn follow_handshakes(&mut self) -> Result<(), StorageError> {
         for (peer, is_open) in self.handshakes.take_changed() {
             self.replication.pulls.on_parted(&peer);
+            if let Some(bookmarks) = self.replication.pushes.bookmarks.get_mut(&peer) {
+                bookmarks.on_parted();
+            }
             self.sync.on_handshake(&mut self.cx, &peer, is_open);
             if is_open {
                 self.cx.replica.note_handshake();

@@ -14,6 +14,7 @@
 mod bookmarks;
 mod items_last;
 mod key_order;
+mod read_ahead;
 
 use std::collections::BTreeSet;
 

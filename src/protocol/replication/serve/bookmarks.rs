@@ -6,6 +6,7 @@
 use std::collections::VecDeque;
 
 use super::items_last::ItemPass;
+use super::read_ahead::ReadAhead;
 use super::*;
 use crate::model::key_mark::KeysReached;
 
@@ -16,9 +17,24 @@ const BOOKMARKS_MAX: usize = 8;
 #[derive(Debug, Default)]
 pub(crate) struct StreamBookmarks {
     given: VecDeque<(LogPosition, ItemPass)>,
+    ahead: Option<ReadAhead>,
 }
 
 impl StreamBookmarks {
+    /// Whether the next step for the peer should be read in the next turn.
+    pub fn may_read_ahead(&self) -> bool {
+        self.ahead.as_ref().is_some_and(ReadAhead::is_due)
+    }
+
+    pub fn read_ahead(&mut self, cx: &Context<impl Storage>, peer: &NodeId) -> Result<(), StorageError> {
+        self.ahead.as_mut().filter(|ahead| ahead.is_due()).map_or(Ok(()), |ahead| ahead.read(cx, peer))
+    }
+
+    /// The handshake with the peer has changed.
+    pub fn on_parted(&mut self) {
+        self.ahead = None;
+    }
+
     /// Continues or begins a pass, or answers in the order of the log.
     pub(super) fn answer(
         &mut self,
@@ -26,6 +42,7 @@ impl StreamBookmarks {
         puller: &Puller<'_>,
         pull: &Pull,
     ) -> Result<Answer, StorageError> {
+        let ahead = self.ahead.take();
         if let Some(mut pass) = self.pass_at(pull, &cx.replica) {
             let step = pass.step(&cx.store, &cx.replica, pull, puller.known)?;
             let position = cx.replica.log().position(pass.covers.at);
@@ -35,7 +52,13 @@ impl StreamBookmarks {
         }
         let start = cx.replica.log_start(&cx.store, puller.known, pull.position)?;
         if let Some(mark) = key_order::pass_for(cx, puller, pull, start)? {
-            return self.answer_in_key_order(cx, puller, pull, start, mark);
+            let (step, mark) = match ahead.and_then(|ahead| ahead.answer_to(puller, pull, &mark)) {
+                Some(read) => read,
+                None => key_order::step(&cx.store, mark, puller, pull, cx.replica.bounds().step_entries)?,
+            };
+            self.ahead =
+                (mark.reached != KeysReached::End).then(|| ReadAhead::new(puller, pull, mark.clone()));
+            return Ok(self.answer_in_key_order(cx, start, step, mark));
         }
         let mut answer = answer_to(&cx.store, &cx.replica, pull, puller.known)?;
         Ok(match ItemPass::begin(pull, start, &mut answer) {
@@ -48,19 +71,17 @@ impl StreamBookmarks {
     fn answer_in_key_order(
         &mut self,
         cx: &mut Context<impl Storage>,
-        puller: &Puller<'_>,
-        pull: &Pull,
         start: u64,
-        mut mark: KeyMark,
-    ) -> Result<Answer, StorageError> {
+        step: StepContent,
+        mark: KeyMark,
+    ) -> Answer {
         cx.out.count("stream_steps_in_key_order", 1);
-        let step = key_order::step(&cx.store, &mut mark, puller, pull, cx.replica.bounds().step_entries)?;
         let is_end = mark.reached == KeysReached::End;
         let position = cx.replica.log().position(if is_end { mark.covers.at } else { start });
-        let owes_items = is_end && mark.has_left_out && pull.selection == Selection::All;
+        let owes_items = is_end && mark.has_left_out && mark.selection == Selection::All;
         let answer =
             Answer { entries: step.entries, position, seen: None, mark: Some(mark), corrupt: step.corrupt };
-        Ok(if owes_items { self.add_bookmark(cx, ItemPass::new(position, start), answer) } else { answer })
+        if owes_items { self.add_bookmark(cx, ItemPass::new(position, start), answer) } else { answer }
     }
 
     /// The pass that a pull continues.

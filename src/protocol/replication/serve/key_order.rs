@@ -69,14 +69,14 @@ fn is_worth_a_pass(Backlog { places, versions, step_entries }: Backlog) -> bool 
     places >= STEPS_MIN * step_entries as u64 && places >= versions / VERSIONS_PER_PLACE
 }
 
-/// Reads the next step of a pass, and advances its mark.
+/// Reads the next step of a pass. Returns it with the mark at its end.
 pub(super) fn step(
     store: &impl Read,
-    mark: &mut KeyMark,
+    mut mark: KeyMark,
     puller: &Puller<'_>,
     pull: &Pull,
     versions_max: usize,
-) -> Result<StepContent, StorageError> {
+) -> Result<(StepContent, KeyMark), StorageError> {
     let mut step = KeyStep {
         content: StepContent::default(),
         pull,
@@ -94,7 +94,7 @@ pub(super) fn step(
         KeysReached::End => KeysReached::End,
     };
     mark.has_left_out |= step.has_left_out;
-    Ok(step.content)
+    Ok((step.content, mark))
 }
 
 /// A step while it is read.

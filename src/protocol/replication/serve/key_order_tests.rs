@@ -21,7 +21,8 @@ fn copy(disk: &Tables) -> (StepContent, usize) {
         let disk = PartitionReader::new(disk, crate::model::PartitionId::UNPLACED);
         let mut all = StepContent::default();
         while mark.reached != KeysReached::End {
-            let step = step(&disk, &mut mark, &puller, &pull, 1000).unwrap();
+            let (step, next) = step(&disk, mark, &puller, &pull, 1000).unwrap();
+            mark = next;
             all.entries.extend(step.entries);
             all.corrupt.extend(step.corrupt);
         }
