@@ -135,10 +135,11 @@ impl ExportedKey {
     }
 }
 
-/// The key and the versions in a line of an export, as they stand there.
+/// The key and the versions in a line of an export, in dot order.
 pub(crate) fn exported_row(line: &str) -> Result<(Key, Vec<Version>), String> {
     let ExportedKey { key, versions } = serde_json::from_str(line).map_err(|error| error.to_string())?;
-    let versions = versions.into_iter().map(ExportedVersion::version).collect::<Result<_, _>>()?;
+    let mut versions = versions.into_iter().map(ExportedVersion::version).collect::<Result<Vec<_>, _>>()?;
+    versions.sort_by_key(|version| version.dot);
     Ok((exported_key(&key).map_err(|error| error.to_string())?, versions))
 }
 

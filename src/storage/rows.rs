@@ -33,6 +33,7 @@ pub(crate) mod reserved;
 pub(crate) mod revocations;
 mod sets;
 mod shelf;
+mod timeline;
 mod stamp;
 mod unshared;
 pub(crate) mod verdicts;
@@ -87,6 +88,7 @@ pub use sets::{
 #[doc(hidden)]
 pub use shelf::recent;
 pub(crate) use shelf::{has_shelf, is_stored_apart};
+pub(crate) use timeline::HistoryTimeline;
 pub(crate) use unshared::{put_unshared_origins, unshared_origins};
 
 /// The versions stored for a key.

@@ -8,7 +8,7 @@ use super::error::StoreError;
 use crate::model::{DotSet, Key, KeyRecord, Policies, Policy, Refusal, Row, Version};
 use crate::protocol::conflict::inspect::{self, Conflict, VersionRole};
 use crate::protocol::conflict::{cell, order, view};
-use crate::storage::rows::{Record, RowPieces};
+use crate::storage::rows::{self, HistoryTimeline, Record};
 use crate::storage::{Read, StorageError};
 
 /// A key with its versions at one moment. Reads, scans and changes all judge expiry here, by the hybrid clock.
@@ -20,7 +20,7 @@ pub(crate) struct KeyRow {
     /// The hybrid time of the read.
     pub millis: u64,
     /// In a scan [with old edits](super::span::KeySpan::with_old_edits): the rest of a history whose first piece is in `record`.
-    pub rest: Option<Box<RowPieces>>,
+    pub rest: Option<Box<HistoryTimeline>>,
 }
 
 /// The state of a key for a client that follows the changes.
@@ -40,12 +40,19 @@ impl KeyRow {
 
     /// Adds the old edits of a history, as far as they fit into one piece. `disk` is the source of the row.
     pub(super) fn add_old_edits(&mut self, disk: &dyn Read) -> Result<(), StorageError> {
-        if self.versions().len() > 1
-            && let Some(mut pieces) = RowPieces::begin(disk, &self.key, self.versions())?
+        if self.versions().len() < 2 || !rows::has_shelf(disk, &self.key)? {
+            return Ok(());
+        }
+        self.record = Record::Corrupt;
+        if let Some(mut timeline) = HistoryTimeline::begin(disk, &self.key)?
+            && let Some(mut versions) = timeline.next_piece(disk)?
         {
-            self.record =
-                pieces.next_piece(disk)?.map_or(Record::Corrupt, |versions| Record::Row(Row { versions }));
-            self.rest = (!pieces.is_complete()).then(|| Box::new(pieces));
+            if timeline.is_complete() {
+                versions.sort_by_key(|version| version.dot);
+            } else {
+                self.rest = Some(Box::new(timeline));
+            }
+            self.record = Record::Row(Row { versions });
         }
         Ok(())
     }

@@ -18,7 +18,7 @@ pub(crate) use crate::storage::backup::BackupSize;
 use crate::storage::backup::{self, BackupError, Coverage};
 pub(crate) use crate::storage::format1::{Unpacked, unpack as unpack_format_1};
 use crate::storage::partition::PartitionReader;
-use crate::storage::rows::RowPieces;
+use crate::storage::rows::HistoryTimeline;
 pub(crate) use crate::storage::rows::{decode_causality, encode_causality};
 use crate::storage::{Read, Table, rows};
 
@@ -49,7 +49,7 @@ pub(crate) struct ExportRest {
 /// A row that takes several pages.
 enum BegunRow {
     /// A history on this node's disk, whose first pieces are exported.
-    Shelved(Box<RowPieces>),
+    Shelved(Box<HistoryTimeline>),
     Loaded(Box<LoadedRow>),
     /// The first of the remaining keys has a wide row of this size, which has found no room.
     Postponed(usize),
@@ -65,7 +65,7 @@ struct LoadedRow {
     _room: Option<Arc<HeldBytes>>,
 }
 
-/// Versions of a key in an export, in dot order. Only the first piece of a key is never empty.
+/// Versions of a key in an export. Only the first piece of a key is never empty.
 pub(crate) struct ExportPiece<'a> {
     pub key: &'a Key,
     pub versions: &'a [Version],
@@ -211,9 +211,9 @@ impl Store {
     /// A page with the next piece of a history, and the pieces after it.
     fn export_piece<T: Default>(
         &self,
-        mut pieces: Box<RowPieces>,
+        mut pieces: Box<HistoryTimeline>,
         add: fn(&mut T, ExportPiece<'_>) -> bool,
-    ) -> Result<(T, Option<Box<RowPieces>>), StoreError> {
+    ) -> Result<(T, Option<Box<HistoryTimeline>>), StoreError> {
         let partition = self.partition_of(pieces.key());
         let piece = self.snapshot(|disk| {
             let is_here = self.are_readable(disk, &[partition])?;

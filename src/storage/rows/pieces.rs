@@ -2,15 +2,13 @@
 //!
 //! The pieces of one row may come from different turns or snapshots. Versions that are removed in between are left out.
 
-use std::collections::VecDeque;
-
 use itertools::Itertools;
 
 use super::*;
 use crate::model::DotSet;
 
 /// A piece ends once it has this many bytes.
-const PIECE_BYTES_MAX: usize = 1 << 20;
+pub(super) const PIECE_BYTES_MAX: usize = 1 << 20;
 
 /// The reason why [`visit_versions`] has ended.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
@@ -23,27 +21,20 @@ pub(crate) enum PieceEnd {
     Corrupt,
 }
 
-/// A pass over a history with a shelf. It leaves out the edits that are written after it has begun.
+/// A pass over the shelf of a history. It leaves out the edits that are written after it has begun.
 #[derive(Clone, Debug)]
 pub(crate) struct RowPieces {
     key: Key,
-    /// The recent versions that no piece has had yet.
-    recent: VecDeque<Version>,
     shelved: DotSet,
     after: Option<Dot>,
     is_complete: bool,
 }
 
 impl RowPieces {
-    /// `None` unless the key has a shelf. The pieces also have the `recent` versions, which the caller has read from `store`.
-    pub fn begin(
-        store: &(impl Read + ?Sized),
-        key: &Key,
-        recent: &[Version],
-    ) -> Result<Option<RowPieces>, StorageError> {
+    /// `None` unless the key has a shelf.
+    pub fn begin(store: &(impl Read + ?Sized), key: &Key) -> Result<Option<RowPieces>, StorageError> {
         Ok(shelf::load(store, key)?.map(|(listed, shelf)| RowPieces {
             key: key.clone(),
-            recent: recent.iter().cloned().collect(),
             shelved: shelf.spanned_dots(&listed),
             after: None,
             is_complete: false,
@@ -64,19 +55,13 @@ impl RowPieces {
         let mut piece = Vec::new();
         let mut bytes = 0;
         let add = |version: Version| {
-            while let Some(earlier) = self.recent.pop_front_if(|recent| recent.dot < version.dot) {
-                piece.push(earlier);
-            }
             bytes += size_of::<Version>() + version.size();
             piece.push(version);
             bytes >= PIECE_BYTES_MAX
         };
         match visit_versions(store, &self.key, self.after, |dot| self.shelved.contains(dot), add)? {
             PieceEnd::Full(last) => self.after = Some(last),
-            PieceEnd::Complete => {
-                piece.extend(self.recent.drain(..));
-                self.is_complete = true;
-            }
+            PieceEnd::Complete => self.is_complete = true,
             PieceEnd::Corrupt => return Ok(None),
         }
         Ok(Some(piece))

@@ -84,8 +84,7 @@ fn the_pieces_of_a_row_leave_out_later_edits() {
     let key = document_key();
     let earlier = disk_with(0..SAVES);
     let later = disk_with(0..SAVES + 20);
-    let mut pieces =
-        RowPieces::begin(&earlier, &key, recent(&earlier, &key).unwrap().versions()).unwrap().unwrap();
+    let mut pieces = HistoryTimeline::begin(&earlier, &key).unwrap().unwrap();
 
     let mut versions = pieces.next_piece(&earlier).unwrap().unwrap();
     while !pieces.is_complete() {
@@ -93,6 +92,32 @@ fn the_pieces_of_a_row_leave_out_later_edits() {
     }
 
     assert!(versions == whole(&earlier));
+}
+
+#[test]
+fn a_timeline_has_the_edits_of_two_writers_in_their_order_and_finds_damage() {
+    use crate::testing::histories::{DOCUMENT_PATH, document};
+    let mut cluster = crate::testing::Cluster::with_policies("a b c", 7, history_policies());
+    cluster.run(std::time::Duration::from_secs(60));
+    // Nothing is truncated while `c` is away.
+    cluster.partition("a b | c");
+    for (number, writer) in (0..30).zip("ab".chars().cycle()) {
+        cluster.put(writer, DOCUMENT_PATH, &document(number));
+        cluster.run(std::time::Duration::from_millis(500));
+    }
+    let values = |disk: &dyn Read| {
+        let mut timeline = HistoryTimeline::begin(disk, &document_key()).unwrap()?;
+        let mut values = Vec::new();
+        while !timeline.is_complete() {
+            values.extend(timeline.next_piece(disk).unwrap()?.into_iter().map(|version| version.value));
+        }
+        Some(values)
+    };
+
+    assert!(values(cluster.node('a').store()).unwrap().into_iter().eq((0..30).map(document)));
+    for damaged in damaged_disks(&disk_with(0..SAVES)) {
+        assert!(values(&damaged).is_none());
+    }
 }
 
 #[test]

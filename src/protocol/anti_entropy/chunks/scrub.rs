@@ -54,8 +54,7 @@ impl Chunks {
                 rows::move_apart(moves, &key, record.versions());
             }
             spend(bytes_left, record.versions());
-            let mut shelf =
-                if record.versions().len() > 1 { RowPieces::begin(store, &key, &[])? } else { None };
+            let mut shelf = if record.versions().len() > 1 { RowPieces::begin(store, &key)? } else { None };
             match &mut shelf {
                 None => visit(&key, record.versions()),
                 Some(pieces) => {
