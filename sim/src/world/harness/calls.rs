@@ -275,9 +275,7 @@ impl Harness {
             self.answer_parts(at, id, &request.parts, None);
         }
         for (id, open) in take_all(&mut self.calls.open, |open| open.node == node) {
-            if self.has_collections {
-                self.calls.abandoned_until = at + ABANDONED_TIME;
-            }
+            self.calls.abandoned_until = at + ABANDONED_TIME;
             self.end_call(at, id, open, &CallAnswer::Silence, None);
         }
     }
