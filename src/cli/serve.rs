@@ -141,7 +141,8 @@ fn run(arguments: &ArgMatches) -> Result<(), NodeFailure> {
         let checked = check_backup(&config, &mut &file).and_then(|()| Ok(file.rewind()?));
         checked.map_err(|error| NodeFailure::start(&what(), error))?;
         let report = &mut conversion::log_progress();
-        let restored = Engine::restore_with_gap(&config.data_dir, &mut &file, &config.policies, report);
+        let restored =
+            Engine::restore_with_gap(&config.data_dir, &mut &file, &config.policies, config.memory, report);
         let (counted, gap) = restored.map_err(|error| NodeFailure::start(&what(), error))?;
         tracing::info!(event = "restored", rows = counted.rows, bytes = counted.bytes, "{}", what());
         if let Some(gap) = gap {

@@ -124,7 +124,7 @@ impl Engine {
     /// # Errors
     /// Fails if a store exists already, if the backup is damaged or of a later format, or if the system refuses access.
     pub fn restore(data_dir: &Path, backup: &Path) -> Result<BackupSize, BackupError> {
-        Ok(restore(data_dir, &mut File::open(backup)?, None, &mut |_| {})?.0)
+        Ok(restore(data_dir, &mut File::open(backup)?, None, MemoryShares::DEFAULT, &mut |_| {})?.0)
     }
 
     /// Like [`Engine::restore`], with the conflict policies that a backup of format 1 was written with.
@@ -137,17 +137,18 @@ impl Engine {
         policies: &Policies,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<BackupSize, BackupError> {
-        Ok(restore(data_dir, &mut File::open(backup)?, Some(policies), &mut report)?.0)
+        Ok(restore(data_dir, &mut File::open(backup)?, Some(policies), MemoryShares::DEFAULT, &mut report)?.0)
     }
 
-    /// Like [`Engine::restore_with`], and also says which keys of its cluster the backup lacks.
+    /// Like [`Engine::restore_with`], and also says which keys of its cluster the backup lacks. Its caches suit `memory` bytes.
     pub(crate) fn restore_with_gap(
         data_dir: &Path,
         backup: &mut dyn Rewind,
         policies: &Policies,
+        memory: usize,
         mut report: impl FnMut(ConversionProgress),
     ) -> Result<(BackupSize, Option<String>), BackupError> {
-        restore(data_dir, backup, Some(policies), &mut report)
+        restore(data_dir, backup, Some(policies), MemoryShares(memory), &mut report)
     }
 }
 
@@ -204,6 +205,7 @@ fn restore(
     data_dir: &Path,
     source: &mut dyn Rewind,
     policies: Option<&Policies>,
+    memory: MemoryShares,
     report: Report<'_>,
 ) -> Result<(BackupSize, Option<String>), BackupError> {
     let content = backup::inspect(&mut BufReader::new(&mut *source))?;
@@ -214,12 +216,12 @@ fn restore(
     if directory.holds_store()? || check_vacant(&directory).is_err() {
         return Err(BackupError::NotEmpty);
     }
-    create(&directory, MemoryShares::DEFAULT, |new| {
+    create(&directory, memory, |new| {
         if !is_format_1 {
             return backup::restore(source, new);
         }
         // A record refers to rows that come later in the backup.
-        let mut old = engine_of(OpenDatabase::open(directory.scratch()?, MemoryShares::DEFAULT)?, None)?;
+        let mut old = engine_of(OpenDatabase::open(directory.scratch()?, memory)?, None)?;
         let size = backup::copy_rows(source, &mut old)?.size;
         format1::convert(&old, new, policies, report)?;
         Ok(size)
