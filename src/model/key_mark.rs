@@ -28,7 +28,7 @@ pub(crate) const SKIMMED: Selection = Selection::Recent { since: 0 };
 
 /// The state of a pass in key order. The puller stores it with the versions of each step, and the server needs no other memory.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
-pub struct KeyMark {
+pub struct PassMark {
     pub(crate) selection: Selection,
     /// The pass stands for the log up to here.
     pub(crate) covers: LogPosition,
@@ -46,7 +46,7 @@ pub(crate) enum KeysReached {
     End,
 }
 
-impl KeyMark {
+impl PassMark {
     /// Whether a pull with this selection continues the pass.
     pub(crate) fn serves(&self, selection: Selection) -> bool {
         match (self.selection, selection) {

@@ -6,7 +6,7 @@ use proptest::prelude::*;
 use proptest::sample::select;
 
 use crate::model::keeper::{CallPiece, ClaimNote};
-use crate::model::key_mark::{KeyMark, KeysReached};
+use crate::model::key_mark::{KeysReached, PassMark};
 use crate::model::{
     Address, Causality, Counter, Deadline, Dot, DotSet, Edit, EditKind, Entry, Key, LogPosition, Member,
     MemberState, Mode, NodeId, Origin, Parent, Part, PartId, RetiredSum, Stamp, TransactionId, Version,
@@ -273,7 +273,7 @@ fn stream_message() -> impl Strategy<Value = Message> {
     ]
 }
 
-fn key_mark() -> impl Strategy<Value = Box<KeyMark>> {
+fn key_mark() -> impl Strategy<Value = Box<PassMark>> {
     let reached = prop_oneof![
         Just(KeysReached::Start),
         entry().prop_map(|entry| KeysReached::Version(entry.key, entry.version.dot)),
@@ -281,7 +281,7 @@ fn key_mark() -> impl Strategy<Value = Box<KeyMark>> {
     ];
     (selection(), log_position(), reached, any::<bool>()).prop_map(
         |(selection, covers, reached, has_left_out)| {
-            Box::new(KeyMark { selection, covers, reached, has_left_out })
+            Box::new(PassMark { selection, covers, reached, has_left_out })
         },
     )
 }

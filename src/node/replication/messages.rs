@@ -12,7 +12,7 @@ use crate::protocol::peer_rows::RowRoute;
 use crate::protocol::replica::Merged;
 use crate::protocol::replication::serve::Puller;
 use crate::protocol::replication::{hubs, push, renewals, serve};
-use crate::protocol::wire::message::{KeyMark, Pull, Refuse, Renewal, StepEnd};
+use crate::protocol::wire::message::{PassMark, Pull, Refuse, Renewal, StepEnd};
 use crate::protocol::{Message, peer_rows};
 use crate::storage::{Storage, StorageError};
 
@@ -147,7 +147,7 @@ impl<S: Storage> Node<S> {
         self.follow_copy_waits(dots);
     }
 
-    fn on_step_end(&mut self, from: &NodeId, told: Testimony, end: StepEnd, mark: Option<KeyMark>) {
+    fn on_step_end(&mut self, from: &NodeId, told: Testimony, end: StepEnd, mark: Option<PassMark>) {
         self.replication.pulls.on_testimony(from, &end, told);
         if let Some(seen) = &end.seen {
             self.handshakes.covers(from, seen);
@@ -161,7 +161,7 @@ impl<S: Storage> Node<S> {
         quorum: u64,
         told: Testimony,
         pull: &Pull,
-        mark: Option<KeyMark>,
+        mark: Option<PassMark>,
     ) -> Result<(), StorageError> {
         let cx = &mut self.cx;
         if self.settings.buggify.strike(RareBehavior::DropPull, cx.now, &mut cx.rng) {

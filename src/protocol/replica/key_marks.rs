@@ -3,12 +3,12 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crate::model::NodeId;
-use crate::model::key_mark::{KeyMark, KeysReached};
+use crate::model::key_mark::{KeysReached, PassMark};
 use crate::storage::{Batch, Read, StorageError, rows};
 
 #[derive(Debug)]
 pub(crate) struct KeyMarks {
-    by_peer: BTreeMap<NodeId, KeyMark>,
+    by_peer: BTreeMap<NodeId, PassMark>,
     unsaved: BTreeSet<NodeId>,
 }
 
@@ -17,7 +17,7 @@ impl KeyMarks {
         Ok(KeyMarks { by_peer: rows::key_marks::load(store)?, unsaved: BTreeSet::new() })
     }
 
-    pub fn of(&self, peer: &NodeId) -> Option<&KeyMark> {
+    pub fn of(&self, peer: &NodeId) -> Option<&PassMark> {
         self.by_peer.get(peer)
     }
 
@@ -26,7 +26,7 @@ impl KeyMarks {
         self.by_peer.iter().filter(|(_, mark)| mark.reached != KeysReached::End).map(|(peer, _)| peer)
     }
 
-    pub fn set(&mut self, peer: &NodeId, mark: KeyMark) {
+    pub fn set(&mut self, peer: &NodeId, mark: PassMark) {
         self.by_peer.insert(peer.clone(), mark);
         self.unsaved.insert(peer.clone());
     }

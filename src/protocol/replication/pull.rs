@@ -34,7 +34,7 @@ use crate::protocol::replica::Merged;
 use crate::protocol::replication::hubs::hub_of;
 use crate::protocol::replication::stream_state::StreamState;
 use crate::protocol::timing::Timing;
-use crate::protocol::wire::message::{KeyMark, RetiredRanges, StepEnd, StepPart};
+use crate::protocol::wire::message::{PassMark, RetiredRanges, StepEnd, StepPart};
 use crate::storage::{Storage, StorageError};
 use stream::PullStream;
 
@@ -347,7 +347,7 @@ impl Pulls {
         cx: &mut Context<impl Storage>,
         peer: &NodeId,
         end: StepEnd,
-        mark: Option<KeyMark>,
+        mark: Option<PassMark>,
     ) {
         let silence_max = self.silence_max();
         let Some(pull) = self.expecting(peer, end.request, end.answer) else {

@@ -26,7 +26,7 @@ use crate::protocol::context::Context;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::batching::{batches, is_spared, size};
 use crate::protocol::replication::renewals;
-use crate::protocol::wire::message::{KeyMark, Message, Pull, RetiredRanges, Selection, StepEnd, StepPart};
+use crate::protocol::wire::message::{Message, PassMark, Pull, RetiredRanges, Selection, StepEnd, StepPart};
 use crate::storage::rows::{self, LogEntry, Record};
 use crate::storage::{Read, Storage, StorageError};
 pub(crate) use bookmarks::StreamBookmarks;
@@ -44,7 +44,7 @@ pub(crate) struct Puller<'a> {
     pub id: &'a NodeId,
     /// The dots that it has seen.
     pub known: &'a DotSet,
-    pub mark: Option<KeyMark>,
+    pub mark: Option<PassMark>,
     /// Whether it makes its first copy.
     pub is_copying: bool,
 }
@@ -55,7 +55,7 @@ struct Answer {
     entries: Vec<Entry>,
     position: LogPosition,
     seen: Option<DotSet>,
-    mark: Option<KeyMark>,
+    mark: Option<PassMark>,
     /// Keys of records that fail their checksums.
     corrupt: Vec<Key>,
 }

@@ -6,7 +6,7 @@ use bytes::Bytes;
 use serde::{Deserialize, Serialize};
 
 use crate::model::keeper::{CallPiece, ClaimNote};
-pub use crate::model::key_mark::{KeyMark, Selection};
+pub use crate::model::key_mark::{PassMark, Selection};
 use crate::model::notice::Notice;
 use crate::model::offer::RedisOffer;
 use crate::model::ranking::Burden;
@@ -143,9 +143,9 @@ pub enum Message {
     /// A read request whose sender has these large versions of the key. The reply only names them.
     SparingReadRequest(ReadRequest, Vec<Dot>),
     /// A pull that continues a pass in key order.
-    KeyPull(Pull, Box<KeyMark>),
+    KeyPull(Pull, Box<PassMark>),
     /// Ends a step of such a pass.
-    KeyStepEnd(StepEnd, Box<KeyMark>),
+    KeyStepEnd(StepEnd, Box<PassMark>),
 }
 
 /// The facts of a checkup that the last release does not know, apart from those about time.

@@ -13,7 +13,7 @@ use crate::protocol::gc::dot_digest::DotDigest;
 use crate::protocol::link::LinkView;
 use crate::protocol::replica::Replica;
 use crate::protocol::replication::stream_state::StreamState;
-use crate::protocol::wire::message::{KeyMark, Message, Pull, Selection, StepEnd};
+use crate::protocol::wire::message::{Message, PassMark, Pull, Selection, StepEnd};
 use crate::storage::Storage;
 
 #[derive(Debug)]
@@ -40,7 +40,7 @@ pub struct PullStream {
     pub parts: BTreeSet<u16>,
     pub end: Option<StepEnd>,
     /// The mark that has come with that end.
-    pub mark: Option<KeyMark>,
+    pub mark: Option<PassMark>,
     /// Position in the peer's log of the pass that requests only recent versions.
     pub recent_position: Option<LogPosition>,
     /// After that pass: the selection of all other versions.

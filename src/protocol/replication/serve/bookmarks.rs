@@ -73,7 +73,7 @@ impl StreamBookmarks {
         cx: &mut Context<impl Storage>,
         start: u64,
         step: StepContent,
-        mark: KeyMark,
+        mark: PassMark,
     ) -> Answer {
         cx.out.count("stream_steps_in_key_order", 1);
         let is_end = mark.reached == KeysReached::End;

@@ -1,7 +1,7 @@
 //! Serves a first copy or a large backlog in key order. In the order of the log, each version would cost both nodes the read of a whole block.
 //!
 //! A version keeps its place in the log while it is held. So a pass over all keys sends every version up to the place at which it began,
-//! and the stream goes on from there. The puller stores the [mark](KeyMark) of the pass, which therefore survives a restart of either node.
+//! and the stream goes on from there. The puller stores the [mark](PassMark) of the pass, which therefore survives a restart of either node.
 
 use std::ops::Bound;
 
@@ -23,12 +23,12 @@ pub(super) fn pass_for(
     puller: &Puller<'_>,
     pull: &Pull,
     start: u64,
-) -> Result<Option<KeyMark>, StorageError> {
+) -> Result<Option<PassMark>, StorageError> {
     let log = cx.replica.log();
     let step_entries = cx.replica.bounds().step_entries;
     let is_large = |covers: LogPosition| {
         let places = covers.at.saturating_sub(start);
-        is_worth_a_pass(Backlog { places, versions: cx.replica.chunks().root().count(), step_entries })
+        is_worth_a_pass(UnreadLog { places, versions: cx.replica.chunks().root().count(), step_entries })
     };
     // A stream has one pass. A second one would repeat the first, whose dots the puller has not yet marked as seen.
     if let Some(mark) =
@@ -51,13 +51,13 @@ pub(super) fn pass_for(
     let entries = rows::log_entries(&cx.store, start, sample)?;
     let lacked = entries.iter().filter(|entry| !puller.known.contains(entry.dot)).count();
     let mark =
-        KeyMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
+        PassMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
     Ok((lacked * 2 > sample).then_some(mark))
 }
 
 /// The part of a log that a puller has not read.
 #[derive(Clone, Copy, Debug)]
-struct Backlog {
+struct UnreadLog {
     places: u64,
     /// The size of the whole store.
     versions: u64,
@@ -65,18 +65,18 @@ struct Backlog {
 }
 
 /// A pass reads the whole store, so the backlog must be a large part of it.
-fn is_worth_a_pass(Backlog { places, versions, step_entries }: Backlog) -> bool {
+fn is_worth_a_pass(UnreadLog { places, versions, step_entries }: UnreadLog) -> bool {
     places >= STEPS_MIN * step_entries as u64 && places >= versions / VERSIONS_PER_PLACE
 }
 
 /// Reads the next step of a pass. Returns it with the mark at its end.
 pub(super) fn step(
     store: &impl Read,
-    mut mark: KeyMark,
+    mut mark: PassMark,
     puller: &Puller<'_>,
     pull: &Pull,
     versions_max: usize,
-) -> Result<(StepContent, KeyMark), StorageError> {
+) -> Result<(StepContent, PassMark), StorageError> {
     let mut step = KeyStep {
         content: StepContent::default(),
         pull,

@@ -15,7 +15,7 @@ fn copy(disk: &Tables) -> (StepContent, usize) {
     let pull = Pull { request: 7, seen, position: None, selection: Selection::All, credit: 256 << 10 };
     let covers = LogPosition::default();
     let mut mark =
-        KeyMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
+        PassMark { selection: pull.selection, covers, reached: KeysReached::Start, has_left_out: false };
     let puller = Puller { id: &NodeId::new("b").unwrap(), known: &known, mark: None, is_copying: true };
     count_bytes(disk, |disk| {
         let disk = PartitionReader::new(disk, crate::model::PartitionId::UNPLACED);
@@ -52,7 +52,7 @@ fn a_backlog_gets_a_pass_if_it_fills_two_steps_and_is_a_tenth_of_the_store() {
         [(200, 200, true), (199, 199, false), (300, 3000, true), (300, 3010, false)]
     {
         assert_eq!(
-            is_worth_a_pass(Backlog { places, versions, step_entries: 100 }),
+            is_worth_a_pass(UnreadLog { places, versions, step_entries: 100 }),
             is_worth,
             "{places} of {versions}"
         );

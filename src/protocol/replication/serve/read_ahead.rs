@@ -10,14 +10,14 @@ pub(super) struct ReadAhead {
     pull: Pull,
     known: DotSet,
     is_copying: bool,
-    from: KeyMark,
+    from: PassMark,
     /// The step with the mark at its end, once it is read.
-    read: Option<(StepContent, KeyMark)>,
+    read: Option<(StepContent, PassMark)>,
 }
 
 impl ReadAhead {
     /// Expects the same pull again, with this mark.
-    pub fn new(puller: &Puller<'_>, pull: &Pull, from: KeyMark) -> ReadAhead {
+    pub fn new(puller: &Puller<'_>, pull: &Pull, from: PassMark) -> ReadAhead {
         ReadAhead {
             pull: pull.clone(),
             known: puller.known.clone(),
@@ -43,8 +43,8 @@ impl ReadAhead {
         self,
         puller: &Puller<'_>,
         pull: &Pull,
-        from: &KeyMark,
-    ) -> Option<(StepContent, KeyMark)> {
+        from: &PassMark,
+    ) -> Option<(StepContent, PassMark)> {
         let is_expected = self.from == *from
             && self.is_copying == puller.is_copying
             && self.pull.credit <= pull.credit
