@@ -360,7 +360,14 @@ proptest! {
             let mut expected = follow(&disk, &mut all, WIDE, FollowedKeys::ALL).0;
             expected.retain(|key| key.as_bytes().starts_with(b"k3"));
             let keys = FollowedKeys { prefix: b"k3", passed_max, has_records: true };
-            prop_assert_eq!(follow(&disk, &mut own, StepBounds { keys_max, ..WIDE }, keys).0, expected);
+            let is_first_pass = own == ChangeCursor::default();
+            let mut found = follow(&disk, &mut own, StepBounds { keys_max, ..WIDE }, keys).0;
+            // Only the client with small steps may get this pass in key order.
+            if is_first_pass {
+                found.sort();
+                expected.sort();
+            }
+            prop_assert_eq!(found, expected);
             prop_assert_eq!(&own, &all);
         }
     }
