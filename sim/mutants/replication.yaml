@@ -433,7 +433,7 @@
   hunt: copies
   effect: A copy appends a version without a look at the disk, although its key has got a row meanwhile.
   edits:
-    - file: src/protocol/replica/appending.rs
+    - file: src/protocol/replica/vacant_keys.rs
       find: |
         if self.contains(key) {
       replace: |

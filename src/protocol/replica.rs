@@ -18,6 +18,7 @@ pub(crate) mod reservations;
 mod retired;
 mod seen;
 mod unshared;
+mod vacant_keys;
 mod watermarks;
 
 use std::borrow::Cow;

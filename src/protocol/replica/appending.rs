@@ -1,35 +1,10 @@
 //! Stores the versions of a first copy without a look at the disk. They arrive in key order, and mostly behind the last stored key.
 
+use super::vacant_keys::VacantKeys;
 use super::*;
 
 /// After a shorter run of new keys, a search for the next stored key would cost more than it saves.
 const RUN_MIN: usize = 8;
-
-/// A range of keys without any record. It excludes both its ends.
-#[derive(Debug)]
-pub(super) struct VacantKeys {
-    after: Key,
-    /// `None` stands for the end of all keys.
-    before: Option<Key>,
-}
-
-impl VacantKeys {
-    /// The range from a key to the next stored one.
-    fn find(store: &impl Read, after: &Key) -> Result<VacantKeys, StorageError> {
-        Ok(VacantKeys { after: after.clone(), before: rows::next_key(store, after)? })
-    }
-
-    fn contains(&self, key: &Key) -> bool {
-        self.after < *key && self.before.as_ref().is_none_or(|before| key < before)
-    }
-
-    /// A key gets a record.
-    pub fn exclude(&mut self, key: &Key) {
-        if self.contains(key) {
-            self.before = Some(key.clone());
-        }
-    }
-}
 
 impl Replica {
     /// Merges entries as [`Replica::merge_all`] does, and faster if they are new keys in key order.
@@ -78,7 +53,7 @@ impl Replica {
             }
             let is_boundary = self.chunks.key().is_boundary(key);
             // The chunk that begins here would take over later rows, which have to be read.
-            if is_boundary && vacant.before.is_some() {
+            if is_boundary && !vacant.is_last() {
                 break;
             }
             self.clock.observe(version.stamp, now);
@@ -90,7 +65,7 @@ impl Replica {
             appended += 1;
         }
         if let Some(last) = entries[..appended].last() {
-            vacant.after = last.key.clone();
+            vacant.begin_after(&last.key);
             store.apply(std::mem::take(&mut self.merge.gathered))?;
         }
         self.merge.vacant = Some(vacant);

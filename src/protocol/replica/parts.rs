@@ -80,7 +80,7 @@ pub(super) struct RunningMerge {
     /// Whether the current merge comes from a stream.
     pub is_streamed: bool,
     /// The keys behind those of the last step in key order.
-    pub vacant: Option<super::appending::VacantKeys>,
+    pub vacant: Option<super::vacant_keys::VacantKeys>,
 }
 
 /// A changed row, for the range digests.
