@@ -57,7 +57,7 @@ impl FirstPass {
         let log = ChangeLog::load(store)?;
         let is_new = *cursor == ChangeCursor::default();
         let is_long = log.end() >= LOG_PLACES_MIN.min(STEPS_MIN.saturating_mul(bounds.keys_max as u64));
-        if is_new && !is_long || bounds.keys_max == 0 || log.is_valid(cursor.position) {
+        if is_new && !is_long || log.is_valid(cursor.position) {
             return Ok(None);
         }
         let seen = rows::dot_set(store, Table::Seen)?;
