@@ -7,13 +7,17 @@ cluster:
   config: { stream_credit: 400, sync_interval: 1h }
 network: { delay: 20ms..21ms }
 timeline:
-  - 2s put a k/1..300
+  # The order of the keys differs from that of their dots, so the dots that b has seen do not tell how far it has come.
+  - repeat 100 every 10ms:
+      - 2s put a k/x/{n} v
+      - 2s put a k/y/{n} v
+      - 2s put a k/z/{n} v
   - 5s join b
-  - repeat 5 every 4s:
-      - 7s crash b
-      - 7.1s restart b
-      - 9s crash a
-      - 9.1s restart a
-  - 26s expect event b bootstrap-finished is 1
+  - repeat 8 every 2s:
+      - 6s crash b
+      - 6.1s restart b
+      - 7s crash a
+      - 7.1s restart a
+  - 21.5s expect event b bootstrap-finished is 1
 check:
   - count everywhere k/ is 300
