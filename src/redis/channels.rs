@@ -282,7 +282,9 @@ impl Channels {
         for (pattern, inbox) in
             self.receivers(channel).filter(|(pattern, inbox)| is_receiver(*pattern, inbox))
         {
-            last.take_if(|(other, _)| *other != pattern);
+            if last.as_ref().is_some_and(|(other, _)| *other != pattern) {
+                last = None;
+            }
             let (_, shared) =
                 last.get_or_insert_with(|| (pattern, self.share(push(pattern, channel, message))));
             inbox.add(shared);

@@ -90,7 +90,9 @@ impl LoadedRow {
                 piece.push(earlier);
             }
             piece.sort_by_key(|version| version.dot);
-            self.old_edits.take_if(|fetch| fetch.is_complete);
+            if fetch.is_complete {
+                self.old_edits = None;
+            }
             return Ok(piece);
         }
         let mut bytes = 0;

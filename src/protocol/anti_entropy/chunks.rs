@@ -131,7 +131,8 @@ impl Chunks {
         after: &[Version],
     ) -> Result<(), StorageError> {
         let is_start = self.replace_row(key, before, after);
-        let (comes, goes) = (before.is_empty() && !after.is_empty(), after.is_empty() && !before.is_empty());
+        let comes = before.is_empty() && !after.is_empty();
+        let goes = after.is_empty() && !before.is_empty();
         if comes && !is_start && self.key.is_boundary(key) {
             self.split(store, key)?;
         }

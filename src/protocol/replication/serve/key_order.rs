@@ -107,7 +107,7 @@ struct KeyStep<'a> {
     has_left_out: bool,
 }
 
-/// What a pass does with a version.
+/// The treatment of one version in a pass.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum VersionFate {
     Sent,
